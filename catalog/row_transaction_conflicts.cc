@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/backup_holds.h"
 #include "catalog/change_feed.h"
 #include "catalog/commit_listener.h"
 #include "catalog/ref_state.h"
@@ -104,6 +105,12 @@ absl::Status RowTransaction::SealCatalog() {
       if (IsExpired(pin, absl::Now())) continue;
       return absl::FailedPreconditionError(
           StrCat("cannot drop the lake while it has the pin '", name, "'"));
+    }
+    VARVE_ASSIGN_OR_RETURN(const auto holds, ReadBackupHolds(*latest, absl::Now()));
+    if (!holds.empty()) {
+      return absl::FailedPreconditionError(
+          StrCat("cannot drop the lake while a backup has the hold '", holds.begin()->first,
+                 "'; see 'varve unpin'"));
     }
     VARVE_RETURN_IF_ERROR(state.CheckEmptiedAreUnchanged(*latest));
     VARVE_ASSIGN_OR_RETURN(const auto remaining, state.edits.Apply(latest->directory));

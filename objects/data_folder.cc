@@ -16,14 +16,13 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_split.h"
+#include "base/file_url.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "objects/retry.h"
 
 namespace varve {
 namespace {
-
-constexpr std::string_view kFileScheme = "file://";
 
 // The names on the way from `root`, which ends with '/', to the file.
 absl::StatusOr<std::vector<std::string>> NamesBelow(std::string_view root, std::string_view path) {
@@ -313,9 +312,7 @@ class LocalFolder : public DataFolder {
     std::string name;
   };
 
-  std::string LocalRoot() const {
-    return root_.substr(root_.starts_with(kFileScheme) ? kFileScheme.size() : 0);
-  }
+  std::string LocalRoot() const { return std::string(WithoutFileScheme(root_)); }
 
   absl::StatusOr<int64_t> RemoveEmptyBelow(const std::string& folder,
                                            const std::set<std::string>& spared) const {
@@ -406,7 +403,7 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(std::string_view da
     VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> bucket, open_bucket(object->bucket_url));
     return std::make_unique<BucketFolder>(root, object->bucket_url.size(), std::move(bucket));
   }
-  if (!root.starts_with(kFileScheme) && root.find("://") != std::string::npos) {
+  if (WithoutFileScheme(root).find("://") != std::string::npos) {
     return absl::FailedPreconditionError(StrCat("the server cannot write to '", data_path,
                                                 "': only to its own machine and to buckets"));
   }

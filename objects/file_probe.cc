@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "base/file_url.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "objects/data_bucket.h"
@@ -31,16 +32,14 @@ absl::StatusOr<std::map<std::string, uint64_t>> FileProbe::ListSizes(std::string
 }
 
 absl::StatusOr<bool> FileProbe::Exists(std::string_view path) {
-  constexpr std::string_view kOnDisk = "file://";
   if (const std::optional<ObjectPath> object = SplitObjectPath(path)) {
     VARVE_ASSIGN_OR_RETURN(ObjectStore* const bucket, BucketAt(object->bucket_url));
     VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> first,
                            bucket->GetRange(object->name, 0, 1));
     return first.has_value();
   }
-  if (path.starts_with(kOnDisk)) {
-    path.remove_prefix(kOnDisk.size());
-  } else if (path.find("://") != std::string_view::npos) {
+  path = WithoutFileScheme(path);
+  if (path.find("://") != std::string_view::npos) {
     return absl::FailedPreconditionError(StrCat(
         "cannot look for ", path, ": only for local files, S3, R2, Cloud Storage and Azure"));
   }

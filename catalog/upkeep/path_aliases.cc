@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "base/file_url.h"
 #include "base/strings.h"
 
 namespace varve {
@@ -47,9 +48,7 @@ Location AzureLocationOf(std::string_view url) {
 }
 
 Location LocationOf(std::string_view path) {
-  for (const std::string_view scheme : {"file://localhost/", "file:///", "file:/"}) {
-    if (path.starts_with(scheme)) return {"file", std::string(path.substr(scheme.size() - 1))};
-  }
+  path = WithoutFileScheme(path);
   const size_t colon = path.find("://");
   if (colon == std::string_view::npos || path.starts_with('/')) return {"file", std::string(path)};
   const std::string scheme = AsciiStrToLower(path.substr(0, colon));

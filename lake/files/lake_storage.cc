@@ -8,6 +8,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/ascii.h"
+#include "base/file_url.h"
 #include "base/mutex.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -185,7 +186,6 @@ FileSearch LakeStorage::FindMissing(std::span<const std::string> paths,
 
 absl::StatusOr<std::map<std::string, uint64_t>> LakeStorage::SizesOf(
     std::span<const std::string> paths) const {
-  constexpr std::string_view kOnDisk = "file://";
   std::map<std::string, uint64_t> sizes;
   std::map<std::string, std::vector<const std::string*>> by_folder;
   for (const std::string& path : paths) {
@@ -194,8 +194,7 @@ absl::StatusOr<std::map<std::string, uint64_t>> LakeStorage::SizesOf(
       continue;
     }
     std::error_code error;
-    const uint64_t size = std::filesystem::file_size(
-        path.substr(path.starts_with(kOnDisk) ? kOnDisk.size() : 0), error);
+    const uint64_t size = std::filesystem::file_size(WithoutFileScheme(path), error);
     if (!error) sizes[path] = size;
   }
   const std::vector<std::pair<std::string, std::vector<const std::string*>>> folders(

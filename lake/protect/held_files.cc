@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
+#include "base/file_url.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/retained.h"
@@ -18,6 +19,7 @@
 #include "lake/files/lake_storage.h"
 #include "lake/files/owner_record.h"
 #include "objects/data_bucket.h"
+#include "objects/object_store.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -171,8 +173,30 @@ absl::Status AddFilesOfServer(const ReadView& view, std::vector<ScheduledPath>* 
   return absl::OkStatus();
 }
 
-std::string_view WithoutFileScheme(std::string_view path) {
-  return path.starts_with("file:///") ? path.substr(std::string_view("file://").size()) : path;
+absl::Status AddPathsThatUrlsChange(const ReadView& view, const TableDirectories& directories,
+                                    std::vector<ScheduledPath>* kept) {
+  const std::string_view root = directories.data_path();
+  const auto is_escaped = [](unsigned char c) {
+    return c <= ' ' || c > '~' ||
+           std::string_view("\"#<>?^`{}").find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  std::set<std::string> paths;
+  absl::Status status;
+  const auto add = [&](std::string_view path) {
+    const bool has_escapes = std::ranges::any_of(path, is_escaped);
+    if (const std::string_view local = WithoutFileScheme(path); local.starts_with('/')) {
+      if (root.starts_with('/') || has_escapes ||
+          path.find_first_of("%\\") != std::string_view::npos)
+        paths.emplace(local);
+    } else if (has_escapes && SplitObjectPath(path).has_value() && path.starts_with(root)) {
+      status = absl::FailedPreconditionError(
+          StrCat("this client may take '", path, "' for an orphan; delete orphans with DuckDB"));
+    }
+  };
+  for (const ScheduledPath& one : *kept) add(directories.FromScheduled(one.path, one.is_relative));
+  VARVE_RETURN_IF_ERROR(ForEachKnownFile(view, add));
+  for (const std::string& path : paths) kept->push_back({.path = path});
+  return status;
 }
 
 absl::Status AddPathsWithoutScheme(const ReadView& view, const TableDirectories& directories,

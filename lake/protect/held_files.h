@@ -35,10 +35,13 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction
 // none.
 absl::Status AddFilesOfServer(const ReadView& view, std::vector<ScheduledPath>* paths);
 
-// "/lake/" for "file:///lake/", as DuckDB lists it. Any other path stays.
-std::string_view WithoutFileScheme(std::string_view path);
+// ducklake-sdk joins paths as URLs, which loses the last folder of a plain data path and changes
+// some characters. Adds the full paths of such known and kept files, which it takes as they are.
+// FailedPrecondition: one is in a bucket.
+absl::Status AddPathsThatUrlsChange(const ReadView& view, const TableDirectories& directories,
+                                    std::vector<ScheduledPath>* kept);
 
-// Adds the known and the kept files in that spelling, without which all are orphans to DuckDB.
+// Adds the known and the kept files without "file://", as DuckDB lists them.
 absl::Status AddPathsWithoutScheme(const ReadView& view, const TableDirectories& directories,
                                    std::vector<ScheduledPath>* kept);
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "base/file_url.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_log.h"
@@ -23,6 +24,7 @@
 #include "lake/protect/file_rules.h"
 #include "lake/protect/held_files.h"
 #include "lake/protect/keeper_rows.h"
+#include "lake/protect/new_files.h"
 #include "lake/protect/stale_clients.h"
 #include "relations/row_reader.h"
 
@@ -70,7 +72,9 @@ absl::Status CheckDataPathIsListedAsSpelt(const ReadView& view) {
         "the data path ", what,
         ", so DuckDB would take needed files for orphans; correct it with 'varve relocate'"));
   };
-  if (path.starts_with("file:")) return refuse("begins with 'file:', but not with 'file:///'");
+  if (directories.data_path().starts_with("file:") &&
+      !directories.data_path().starts_with("file:///"))
+    return refuse("begins with 'file:', but not with 'file:///'");
   if (path.find_first_of("*?[") != std::string::npos) return refuse("has a wildcard (*, ? or [)");
   return path.find("://") == std::string::npos && path.find("//") != std::string::npos
              ? refuse("has a doubled slash")
@@ -88,8 +92,11 @@ bool ReadsOnlyFolders(const RelationSchema& relation, const ScanOptions& options
 // As ducklake-sdk does, which then deletes files of any name.
 bool ReadsOnlyFiles(const RelationSchema& relation, const ScanOptions& options) {
   // A small result is sorted by the id, which is then read too.
-  return relation.id == kDeleteFile && ReadsColumn(relation, options, "table_id") &&
-         options.columns->size() == (ReadsColumn(relation, options, "delete_file_id") ? 4 : 3);
+  const bool reads_id =
+      ReadsColumn(relation, options, relation.id == kDataFile ? "data_file_id" : "delete_file_id");
+  return options.columns.has_value() && options.columns->size() == (reads_id ? 4 : 3) &&
+         options.predicate.terms().empty() && ReadsColumn(relation, options, "table_id") &&
+         ReadsColumn(relation, options, "path");
 }
 
 bool HasRowPerSnapshot(const RelationSchema& relation) {
@@ -177,8 +184,12 @@ absl::StatusOr<std::vector<std::string>> ProtectedRows::FormerDataPaths() const 
   return ReadFormerDataPaths(*rows_.base().state());
 }
 
-absl::Status ProtectedRows::CheckWroteToDataPath() {
+absl::Status ProtectedRows::CheckNewFiles() {
   const CommitView commit(&rows_);
+  if (!is_duckdb_ && commit.adds_one_snapshot()) {
+    VARVE_RETURN_IF_ERROR(CheckNewFilesAreNotAboveDataPath(rows_));
+    VARVE_RETURN_IF_ERROR(CheckCopiedDeleteFiles(rows_));
+  }
   if (knowledge_ == nullptr || knowledge_->has_written_there ||
       !(commit.Changes(kDataFile) || commit.Changes(kDeleteFile))) {
     return absl::OkStatus();
@@ -195,6 +206,8 @@ absl::Status ProtectedRows::NoteScan(const RelationSchema& relation,
     knowledge_->read_at = rows_.base().csn();
     knowledge_->has_written_there = false;  // it may have read the settings for another reason
   }
+  if (!is_duckdb_ && relation.id == kDataFile)
+    has_listed_data_files_ = ReadsOnlyFiles(relation, options);
   return expiry_.NoteScan(relation, options);
 }
 
@@ -321,9 +334,12 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfKeepers(
     return KeeperRows(relation, {{.is_relative = true}});
   }
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths, FindPathsToKeep(relation->id));
-  if (resolves_paths && ReadsOnlyFiles(*relation, options))
-    VARVE_RETURN_IF_ERROR(AddFilesOfServer(rows_.base(), &paths));
   VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(rows_.base().state()));
+  if (resolves_paths && has_listed_data_files_ && relation->id == kDeleteFile &&
+      ReadsOnlyFiles(*relation, options)) {
+    VARVE_RETURN_IF_ERROR(AddFilesOfServer(rows_.base(), &paths));
+    VARVE_RETURN_IF_ERROR(AddPathsThatUrlsChange(rows_.base(), directories, &paths));
+  }
   if (is_duckdb_ && WithoutFileScheme(directories.data_path()) != directories.data_path()) {
     if (relation->id != kDeleteFile) return KeeperRows(relation, {{.is_relative = true}});
     VARVE_RETURN_IF_ERROR(AddPathsWithoutScheme(rows_.base(), directories, &paths));

@@ -17,6 +17,7 @@
 // Thread-safety: as RowTransaction. Ownership: borrows the catalog and the transaction.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -75,7 +76,7 @@ class ProtectedRows {
   absl::Status CorrectBackdatedDeletes() { return backdated_.Correct(&rows_); }
   absl::Status CompleteExpiry();
   absl::Status UnscheduleNeededFiles();
-  absl::Status CheckWroteToDataPath();
+  absl::Status CheckNewFiles();
 
  private:
   // Who holds files and snapshots, decided once for each base state: the scans that make up a
@@ -117,6 +118,7 @@ class ProtectedRows {
   RowTransaction& rows_;
   DataPathKnowledge* knowledge_ = nullptr;
   bool is_duckdb_ = true;
+  mutable std::atomic<bool> has_listed_data_files_ = false;  // as a search for orphans does
   mutable LargeExpiry expiry_;
   ReleasedFiles released_;
   BackdatedDeletes backdated_;

@@ -7,7 +7,6 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/commit_view.h"
 #include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/files/lake_storage.h"
@@ -15,7 +14,6 @@
 #include "lake/protect/computed_rows.h"
 #include "objects/data_bucket.h"
 #include "objects/data_folder.h"
-#include "objects/file_probe.h"
 #include "objects/object_store.h"
 #include "relations/relative_path.h"
 #include "relations/row_reader.h"
@@ -38,47 +36,6 @@ std::vector<std::string> ListFormerPath(const std::string& path) {
   const absl::StatusOr<std::unique_ptr<DataFolder>> folder = DataFolder::Open(path, OpenDataBucket);
   return folder.ok() ? (*folder)->List().value_or(std::vector<std::string>())
                      : std::vector<std::string>();
-}
-
-std::string PathOfRow(std::string_view folder, const VisitedRow& row) {
-  return ResolvePath(folder, row.Text("path"), row.Value("path_is_relative") != Datum::Bool(false));
-}
-
-// After the commit, which may create the table and its schema.
-absl::StatusOr<std::string> FolderOfTable(const CommitView& commit, const std::string& data_path,
-                                          int64_t id) {
-  std::string folder;
-  const auto resolve = [&](const VisitedRow& table) {
-    return commit.ForEachRow(CommitView::Side::kAfter, kSchema, {table.Int("schema_id")},
-                             VersionSet::kLive, [&](const VisitedRow& schema) {
-                               folder = PathOfRow(PathOfRow(data_path, schema), table);
-                               return absl::OkStatus();
-                             });
-  };
-  VARVE_RETURN_IF_ERROR(
-      commit.ForEachRow(CommitView::Side::kAfter, kTable, {id}, VersionSet::kLive, resolve));
-  return folder;
-}
-
-// The files that the client adds below the data path, relative to it.
-absl::StatusOr<std::vector<std::string>> FindNewFiles(const CommitView& commit,
-                                                      const std::string& data_path) {
-  std::vector<std::string> paths;
-  const auto add = [&](const VisitedRow* before, const VisitedRow* file) -> absl::Status {
-    if (before != nullptr || file->Text("path").ends_with(kDatedDeletesSuffix) ||
-        file->Value("path_is_relative") == Datum::Bool(false)) {
-      return absl::OkStatus();
-    }
-    VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file->Key(0)));
-    if (folder.starts_with(data_path)) {
-      paths.push_back(PathOfRow(folder, *file).substr(data_path.size()));
-    }
-    return absl::OkStatus();
-  };
-  for (const RelationId relation : kFileRelations) {
-    VARVE_RETURN_IF_ERROR(commit.ForEachChange(relation, add));
-  }
-  return paths;
 }
 
 }  // namespace
@@ -127,27 +84,6 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> QueueWithFullPaths(
   const size_t count = shown.size();
   return std::make_unique<ReplacingRows>(queue, count,
                                          [shown = std::move(shown)](size_t i) { return shown[i]; });
-}
-
-absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
-                                                std::span<const std::string> former) {
-  if (former.empty()) return true;
-  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(rows.base()));
-  VARVE_ASSIGN_OR_RETURN(const auto files, FindNewFiles(CommitView(&rows), data_path));
-  FileProbe probe;
-  for (const std::string& file : files) {
-    // During an outage, a file that is not in the data path is taken to be there.
-    const auto folder = std::ranges::find_if(former, [&](const std::string& one) {
-      const absl::StatusOr<bool> exists = probe.Exists(one + file);
-      return absl::IsUnavailable(exists.status()) ? !probe.Exists(data_path + file).value_or(true)
-                                                  : exists.value_or(false);
-    });
-    if (folder == former.end()) return true;
-    if (probe.Exists(data_path + file).value_or(true)) continue;
-    return absl::FailedPreconditionError(StrCat("this client has its file in ", *folder,
-                                                ", but the lake was relocated; attach it again"));
-  }
-  return false;
 }
 
 }  // namespace varve

@@ -2,7 +2,7 @@
 //
 // DuckDB reads the data path when it attaches, and keeps it when it reconnects. So on a lake that
 // has ever been relocated, what a client deletes does not depend on its data path, and the server
-// looks where it has written.
+// looks where it has written (new_files.h).
 //
 // Thread-safety: free functions; they only read the transaction.
 #pragma once
@@ -29,10 +29,5 @@ absl::Status KeepFilesOfFormerPaths(const ReadView& view, std::span<const std::s
 // The deletion queue with full paths, without the rows that have the `hidden` handles.
 absl::StatusOr<std::unique_ptr<ScanOverlay>> QueueWithFullPaths(
     const RowTransaction& rows, const absl::flat_hash_set<std::string>& hidden);
-
-// FailedPrecondition: a new file of the transaction lies only in a former data path. Returns true
-// once it has found one that lies in none: then the client need not be checked again.
-absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
-                                                std::span<const std::string> former);
 
 }  // namespace varve

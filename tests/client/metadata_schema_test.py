@@ -140,3 +140,10 @@ class MetadataSchemaTest(unittest.TestCase):
         duck.sql("ALTER TABLE t RENAME TO other")
         self.server.varve("restore", "main.t", "--to=2")
         self.assertTrue(is_listed())
+
+    def test_a_backups_hold_prevents_the_drop_of_its_schema(self):
+        self.start("ducklake")
+        self.server.varve("checkpoint", "create", self.server.folder / "backup", "--hold=1h")
+        with self.assertRaisesRegex(psycopg2.Error, "a backup has the hold"):
+            self.server.sql("DROP SCHEMA ducklake CASCADE")
+        self.server.varve("verify", "--read-files")

@@ -168,3 +168,10 @@ class OtherWritersTest(unittest.TestCase):
             (folder / "orphan.parquet").touch()
             duck.sql("CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
             self.assertEqual(self.server.files("url"), files)
+
+    def test_verify_finds_the_files_of_every_file_url(self):
+        for lake, scheme in ("short", "file:"), ("local", "file://localhost"):
+            self.server.new_shell().sql(
+                f"ATTACH 'ducklake:postgres:{self.server.conninfo(lake)}' AS l"
+                f" (DATA_PATH '{scheme}{self.server.data_path(lake)}/'); CREATE TABLE l.t AS FROM range(100)")
+            self.server.varve("verify", "--check-files", lake=lake)

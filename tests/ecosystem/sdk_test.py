@@ -51,6 +51,37 @@ class SdkTest(unittest.TestCase):
         self.assertTrue((self.server.data_path() / OWNER_RECORD).exists())
         self.assertEqual(self.sdk("result = len(connect('archive').table('t').read_polars())"), 50)
 
+    def test_orphan_deletion_spares_files_whose_paths_are_no_urls(self):
+        self.server.attach("plain")
+        for lake in "lake", "plain":
+            self.duck("""CREATE TABLE p (k TEXT, v INT); ALTER TABLE p SET PARTITIONED BY (k);
+                INSERT INTO p SELECT ['New York', 'é', 'ok'][range % 3 + 1], range FROM range(90)""", lake)
+            self.server.varve("branch", "create", "b", lake=lake)
+            self.duck("INSERT INTO p FROM p", f"{lake}@b")
+            files = self.server.files(lake)
+            (self.server.data_path(lake) / "orphan.parquet").touch()
+            self.sdk(f"connect('{lake}').delete_orphaned_files(cleanup_all=True)")
+            self.assertEqual(self.server.files(lake), files)
+
+    def test_a_file_above_a_plain_data_path_is_refused(self):
+        self.server.attach("plain").sql("CREATE TABLE t AS SELECT range AS id, NULL::DATE AS day FROM range(50)")
+        write = "connect('plain').table('t').write_polars(rows(range(50)))"
+        with self.assertRaisesRegex(Exception, "varve relocate"):
+            self.sdk(write)
+        self.server.varve("relocate", f"file://{self.server.data_path('plain')}/", lake="plain")
+        self.sdk(write)
+        self.assertEqual(self.duck("SELECT sum(id) FROM t", "plain"), [(2450,)])
+
+    def test_a_table_moves_only_without_dated_deletes(self):
+        self.duck("INSERT INTO t (id) FROM range(100); DELETE FROM t WHERE id < 20; DELETE FROM t WHERE id < 40")
+        self.sdk("create('archive')")
+        move = "lake = connect(); lake.move_tables([lake.table('t')], connect('archive'))"
+        with self.assertRaisesRegex(Exception, "snapshot ids of another lake"):
+            self.sdk(move)
+        self.duck("CALL ducklake_rewrite_data_files('l', delete_threshold => 0)")
+        self.sdk(move)
+        self.assertCountEqual(self.duck("SELECT id FROM t", "archive"), [(i,) for i in range(40, 100)])
+
     def test_concurrent_appends_are_there_if_they_were_acknowledged(self):
         committed = self.sdk("""
             import concurrent.futures, contextlib

@@ -1,0 +1,138 @@
+#include "lake/protect/new_files.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "catalog/commit_view.h"
+#include "catalog/upkeep/named_files.h"
+#include "lake/files/lake_storage.h"
+#include "lake/files/owner_record.h"
+#include "objects/data_bucket.h"
+#include "objects/data_folder.h"
+#include "objects/file_probe.h"
+#include "relations/relative_path.h"
+
+namespace varve {
+namespace {
+
+std::string PathOfRow(std::string_view folder, const VisitedRow& row) {
+  return ResolvePath(folder, row.Text("path"), row.Value("path_is_relative") != Datum::Bool(false));
+}
+
+// After the commit, which may create the table and its schema.
+absl::StatusOr<std::string> FolderOfTable(const CommitView& commit, const std::string& data_path,
+                                          int64_t id) {
+  std::string folder;
+  const auto resolve = [&](const VisitedRow& table) {
+    return commit.ForEachRow(CommitView::Side::kAfter, kSchema, {table.Int("schema_id")},
+                             VersionSet::kLive, [&](const VisitedRow& schema) {
+                               folder = PathOfRow(PathOfRow(data_path, schema), table);
+                               return absl::OkStatus();
+                             });
+  };
+  VARVE_RETURN_IF_ERROR(
+      commit.ForEachRow(CommitView::Side::kAfter, kTable, {id}, VersionSet::kLive, resolve));
+  return folder;
+}
+
+// The files that the client adds below the data path, relative to it.
+absl::StatusOr<std::vector<std::string>> FindNewFiles(const CommitView& commit,
+                                                      const std::string& data_path,
+                                                      size_t limit = SIZE_MAX) {
+  std::vector<std::string> paths;
+  const auto add = [&](const VisitedRow* before, const VisitedRow* file) -> absl::Status {
+    if (paths.size() == limit || before != nullptr ||
+        file->Text("path").ends_with(kDatedDeletesSuffix) ||
+        file->Value("path_is_relative") == Datum::Bool(false)) {
+      return absl::OkStatus();
+    }
+    VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file->Key(0)));
+    if (folder.starts_with(data_path)) {
+      paths.push_back(PathOfRow(folder, *file).substr(data_path.size()));
+    }
+    return absl::OkStatus();
+  };
+  for (const RelationId relation : kFileRelations) {
+    VARVE_RETURN_IF_ERROR(commit.ForEachChange(relation, add));
+  }
+  return paths;
+}
+
+// Each row group repeats its columns' names in the footer, so the end of the file has them.
+absl::StatusOr<bool> HasSnapshotColumn(const std::string& path, int64_t size) {
+  constexpr int64_t kTailBytes = 64 << 10;
+  VARVE_ASSIGN_OR_RETURN(const auto folder,
+                         DataFolder::Open(path.substr(0, path.rfind('/') + 1), OpenDataBucket));
+  const auto offset = static_cast<uint64_t>(std::max(size, kTailBytes) - kTailBytes);
+  VARVE_ASSIGN_OR_RETURN(const std::string tail, folder->ReadRange(path, offset, kTailBytes));
+  return tail.find("_ducklake_internal_snapshot_id") != std::string::npos;
+}
+
+}  // namespace
+
+absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
+                                                std::span<const std::string> former) {
+  if (former.empty()) return true;
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(rows.base()));
+  VARVE_ASSIGN_OR_RETURN(const auto files, FindNewFiles(CommitView(&rows), data_path));
+  FileProbe probe;
+  for (const std::string& file : files) {
+    // During an outage, a file that is not in the data path is taken to be there.
+    const auto folder = std::ranges::find_if(former, [&](const std::string& one) {
+      const absl::StatusOr<bool> exists = probe.Exists(one + file);
+      return absl::IsUnavailable(exists.status()) ? !probe.Exists(data_path + file).value_or(true)
+                                                  : exists.value_or(false);
+    });
+    if (folder == former.end()) return true;
+    if (probe.Exists(data_path + file).value_or(true)) continue;
+    return absl::FailedPreconditionError(StrCat("this client has its file in ", *folder,
+                                                ", but the lake was relocated; attach it again"));
+  }
+  return false;
+}
+
+absl::Status CheckNewFilesAreNotAboveDataPath(const RowTransaction& rows) {
+  const CommitView commit(&rows);
+  if (!commit.Changes(kDataFile)) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(rows.base()));
+  if (!data_path.starts_with('/') || data_path == "/") return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const auto files, FindNewFiles(commit, data_path, /*limit=*/1));
+  const std::string above = data_path.substr(0, data_path.rfind('/', data_path.size() - 2) + 1);
+  FileProbe probe;
+  if (files.empty() || !probe.Exists(above + files.front()).value_or(false) ||
+      probe.Exists(data_path + files.front()).value_or(true)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(StrCat("this client has written its file below ", above,
+                                              ", not in the data path; change that to file://",
+                                              data_path, " with 'varve relocate'"));
+}
+
+absl::Status CheckCopiedDeleteFiles(const RowTransaction& rows) {
+  const CommitView commit(&rows);
+  if (!commit.Changes(kTable) || !commit.Changes(kDeleteFile)) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(rows.base()));
+  return commit.ForEachWritten(kDeleteFile, [&](const VisitedRow& file) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_older_table,
+        commit.AnyRow(CommitView::Side::kBefore, kTable, {file.Key(0)}, VersionSet::kLive,
+                      [](const VisitedRow& /*table*/) { return true; }));
+    if (has_older_table || !file.is_live() || !file.Value("partial_max").is_null())
+      return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file.Key(0)));
+    const std::string path = PathOfRow(folder, file);
+    const absl::StatusOr<bool> is_dated = HasSnapshotColumn(path, file.Int("file_size_bytes"));
+    if (absl::IsUnavailable(is_dated.status())) return is_dated.status();
+    if (!is_dated.value_or(false)) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        StrCat("the delete file ", path,
+               " has the snapshot ids of another lake, so deleted rows could return; first call "
+               "ducklake_rewrite_data_files there with delete_threshold => 0"));
+  });
+}
+
+}  // namespace varve
