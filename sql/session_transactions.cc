@@ -129,6 +129,7 @@ absl::Status SessionState::CommitToLakes() {
     transaction->SetGuard(guard);
     for (const auto& [schema, lake] : transaction->lakes()) {
       gates.NoteWrites(*lake->lake->catalog, lake->rows);
+      lake->protected_rows.set_is_duckdb(receipt.is_duckdb());  // known better than at BEGIN
     }
     transaction->SetRestoring(IsDumpSession(settings));
     VARVE_RETURN_IF_ERROR(PassCommitsInDoubt(this, /*refuses=*/guard == GuardMode::kRefuse));

@@ -174,4 +174,4 @@ class OtherWritersTest(unittest.TestCase):
             self.server.new_shell().sql(
                 f"ATTACH 'ducklake:postgres:{self.server.conninfo(lake)}' AS l"
                 f" (DATA_PATH '{scheme}{self.server.data_path(lake)}/'); CREATE TABLE l.t AS FROM range(100)")
-            self.server.varve("verify", "--check-files", lake=lake)
+            self.server.varve("verify", "--files", lake=lake)

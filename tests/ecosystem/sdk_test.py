@@ -70,7 +70,7 @@ class SdkTest(unittest.TestCase):
             self.sdk(write)
         self.server.varve("relocate", f"file://{self.server.data_path('plain')}/", lake="plain")
         self.sdk(write)
-        self.assertEqual(self.duck("SELECT sum(id) FROM t", "plain"), [(2450,)])
+        self.assertEqual(self.duck("SELECT sum(id)::INT FROM t", "plain"), [(2450,)])
 
     def test_a_table_moves_only_without_dated_deletes(self):
         self.duck("INSERT INTO t (id) FROM range(100); DELETE FROM t WHERE id < 20; DELETE FROM t WHERE id < 40")
