@@ -9,7 +9,7 @@ set -euo pipefail
 lake=("--server=${PGHOST:?}:${PGPORT:?}/lake" ${METADATA_SCHEMA:+"--metadata-schema=$METADATA_SCHEMA"})
 branch="load/$(date +%Y%m%d-%H%M%S)-$$"
 
-varve branch create "$branch" "${lake[@]}"
+varve branch create "$branch" --for=7d "${lake[@]}"  # in case this script is killed
 trap 'varve branch drop "$branch" "${lake[@]}"' EXIT
 LAKE_DATABASE="lake@$branch" "$@"
 varve merge "$branch" --strict "${lake[@]}"

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <set>
 #include <string_view>
 #include <utility>
 
+#include "base/file_url.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/lineage.h"
@@ -80,6 +82,32 @@ absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& cata
       return folder;
   }
   return std::nullopt;
+}
+
+absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  const auto is_of_another = [=, known = std::make_shared<std::map<std::string, bool>>()](
+                                 const std::string& folder) {
+    const auto [entry, is_new] = known->try_emplace(folder);
+    if (is_new) {
+      const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view, lineage);
+      entry->second = found.ok()
+                          ? NamesAnother(*found, lineage)
+                          : absl::IsUnavailable(found.status()) || absl::IsDataLoss(found.status());
+    }
+    return entry->second;
+  };
+  const auto needs = [=](const FileInQueue& file) {
+    const std::string_view path = WithoutFileScheme(file.path);
+    if (!IsClientFile(path) || path.starts_with(WithoutFileScheme(data_path))) return false;
+    std::set<std::string> above;
+    AddFoldersAbove(path, &above);
+    return std::ranges::any_of(above, is_of_another);
+  };
+  return FileHolder{.description = "the lake in whose data path it lies",
+                    .release = "delete it by hand once that lake does not need it",
+                    .needs = needs};
 }
 
 absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view) {

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 #include "catalog/read_view.h"
+#include "catalog/upkeep/file_holders.h"
 
 namespace varve {
 
@@ -23,6 +24,10 @@ absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
 // Such a folder above the data path; nullopt: there is none.
 absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& catalog,
                                                              const ReadView& view);
+
+// Holds the files outside the data path that another lake has written in its own, as those of a
+// table that has moved here. That lake's refs and backups may need them. For one thread.
+absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const ReadView& view);
 
 // FailedPrecondition: another lake has its record in, above or below the data path, which this
 // lists.

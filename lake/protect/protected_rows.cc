@@ -287,7 +287,11 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
     return std::make_unique<HidingOverlay>([](const RowVersion& /*row*/) { return true; });
   }
   VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
-  VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, AllHolders(ownership)));
+  std::vector<FileHolder> holders = AllHolders(ownership);
+  if (reader == QueueReader::kCleanUp) {
+    VARVE_ASSIGN_OR_RETURN(holders.emplace_back(), HolderOfOtherLakes(catalog_, rows_.base()));
+  }
+  VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders));
   if (reader == QueueReader::kCleanUp && !options.with_handles &&
       ReadsColumn(queue, options, "path_is_relative")) {
     VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> former, FormerDataPaths());

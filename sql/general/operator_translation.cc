@@ -71,10 +71,12 @@ absl::StatusOr<Expression> Translator::Compare(std::string_view op, Expression l
   }
   if (IsTextType(a) && IsTextType(b)) {
     // Blanks behind a character(n) do not count.
-    const bool is_padded = (a == kBpcharOid && b != kTextOid) || (b == kBpcharOid && a != kTextOid);
-    return is_padded
-               ? answer(StrCat("rtrim(", left.sql, ", ' ')"), StrCat("rtrim(", right.sql, ", ' ')"))
-               : answer(left.sql, right.sql);
+    const auto compared = [](const Expression& text, Oid other) {
+      const bool is_padded =
+          text.type.oid == kBpcharOid || (other == kBpcharOid && text.type.oid != kTextOid);
+      return is_padded ? StrCat("rtrim(", text.sql, ", ' ')") : text.sql;
+    };
+    return answer(compared(left, b), compared(right, a));
   }
   if (IsTime(a) && IsTime(b) && a != b) {
     const PgType type{a == kTimestampTzOid || b == kTimestampTzOid ? Oid{kTimestampTzOid}

@@ -29,8 +29,7 @@ namespace {
 bool IsOrderedAsStored(const PgType& type) {
   const PgTypeInfo* info = FindPgType(type.oid);
   return info != nullptr && (info->value_type.has_value() || info->category == 'S') &&
-         type.oid != kJsonOid && type.oid != kIntervalOid && !HasSortKey(type.oid) &&
-         type.oid != kBpcharOid;
+         type.oid != kJsonOid && type.oid != kIntervalOid && !HasSortKey(type.oid);
 }
 
 // A scan evaluates an expression without columns once, not for each row.

@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "base/temporal.h"
 #include "base/text.h"
+#include "sql/values/wire_epoch.h"
 
 namespace varve::sql {
 namespace {
@@ -86,8 +87,10 @@ int64_t RoundSeconds(const PgType& type, int64_t micros) {
   }
   static constexpr std::array<int64_t, 6> kUnits = {1'000'000, 100'000, 10'000, 1'000, 100, 10};
   const int64_t unit = kUnits[static_cast<size_t>(*digits)];
-  const int64_t half = micros < 0 ? -unit / 2 : unit / 2;
-  return (micros + half) / unit * unit;
+  // Halves go away from PostgreSQL's zero.
+  const int64_t zero =
+      type.oid == kTimestampOid || type.oid == kTimestampTzOid ? kWireEpochMicros : 0;
+  return FloorDivide(micros + (unit / 2) - (micros < zero ? 1 : 0), unit) * unit;
 }
 
 }  // namespace varve::sql

@@ -17,6 +17,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/temporal.h"
+#include "sql/values/inet_value.h"
 #include "sql/values/json_text.h"
 
 namespace varve::sql {
@@ -92,15 +93,32 @@ std::string SortKeyOfTimeTz(std::string_view text) {
   return key;
 }
 
+// By family, network, length of the mask, and address.
+std::string SortKeyOfInet(std::string_view text) {
+  std::string wire;  // family, length of the mask, two more bytes, address
+  AppendInetBinary(text, &wire);
+  const std::string address = wire.substr(4);
+  std::string key(1, wire[0]);
+  int bits = static_cast<unsigned char>(wire[1]);
+  for (const char byte : address) {
+    key += static_cast<char>(byte & (0xFF00 >> std::clamp(bits, 0, 8)));
+    bits -= 8;
+  }
+  return key + wire[1] + address;
+}
+
 }  // namespace
 
 bool HasSortKey(Oid type) {
-  return type == kNumericOid || type == kJsonbOid || type == kTimeTzOid;
+  return type == kNumericOid || type == kJsonbOid || type == kTimeTzOid || type == kInetOid ||
+         type == kBpcharOid;
 }
 
 absl::StatusOr<std::string> SortKeyOf(Oid type, std::string_view text) {
   assert(HasSortKey(type));
   if (type == kJsonbOid) return SortKeyOfJsonb(text);
+  if (type == kInetOid) return SortKeyOfInet(text);
+  if (type == kBpcharOid) return std::string(text.substr(0, text.find_last_not_of(' ') + 1));
   return type == kNumericOid ? SortKeyOfNumeric(text) : SortKeyOfTimeTz(text);
 }
 
@@ -131,9 +149,6 @@ void AppendEqualityKey(const PgType& type, const Datum& value, std::string* key)
     default: break;
   }
   const std::string_view text = value.bytes();
-  if (type.oid == kBpcharOid) {
-    return AppendKey(Datum::Bytes(text.substr(0, text.find_last_not_of(' ') + 1)), key);
-  }
   // An imported column may hold a text that is no value of its type.
   const absl::StatusOr<std::string> sort_key = SortKeyOf(type.oid, text);
   AppendKey(Datum::Bytes(sort_key.ok() ? *sort_key : text), key);

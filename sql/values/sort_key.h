@@ -12,7 +12,7 @@
 
 namespace varve::sql {
 
-// numeric, jsonb and timetz.
+// numeric, jsonb, timetz, inet and character.
 bool HasSortKey(Oid type);
 
 // Bytes that are ordered and equal as the values are in PostgreSQL: 9 before 10, and 1.0 like 1.00.

@@ -96,6 +96,15 @@ class OtherWritersTest(unittest.TestCase):
         self.duck.sql(f"DROP TABLE t; {CLEAN_UP}")
         self.assertEqual(self.server.files(), files)
 
+    def test_a_clean_up_spares_the_files_of_another_lake(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(100)")
+        self.server.varve("adopt")
+        files = self.server.files()
+        self.server.attach("other").sql(f"""CREATE TABLE t AS FROM range(100);
+            CALL ducklake_add_data_files('lake', 't', '{self.server.data_path()}/main/t/*');
+            DROP TABLE t; {CLEAN_UP}""")
+        self.assertEqual((self.server.files(), self.server.files("other")), (files, set()))
+
     def test_a_new_table_gets_its_row_of_schema_versions(self):
         self.commit("""INSERT INTO ducklake_table VALUES (1, gen_random_uuid(), 1, NULL, 0, 't', 't/', true);
             INSERT INTO ducklake_column (column_id, begin_snapshot, table_id, column_order, column_name, column_type,

@@ -16,6 +16,24 @@ class LibrarySqlTest(ComparedTest):
             self.same(f"SELECT relname, relkind {test} FROM pg_class WHERE relname IN ('t', 't_pkey') ORDER BY 1")
         self.same("SELECT count(*) FROM pg_class WHERE oid IN (1259::oid, 1247::oid, 'pg_proc'::regclass)")
 
+    def test_padded_texts_and_addresses_compare_by_value(self):
+        for kind, values in (("char(3)", "a|b |ab|a\t|"), ("bpchar", "a  |b|ab|a\t|"),
+                             ("inet", "9.0.0.1|10.0.0.1|10.0.0.2/8|10.0.0.0/9|10.200.0.0/7|200.0.0.1|::1|f000::/4")):
+            texts = [f"'{value}'" for value in values.split("|")]
+            a, b = texts[0].replace(" ", ""), texts[1]
+            self.same(f"CREATE TABLE t (v {kind}) | INSERT INTO t VALUES ({'), ('.join(texts)})")
+            for test in (f"v IN ({a}, {b})", f"v NOT IN ({a}, {b})", f"v < {b}", f"v BETWEEN {a} AND {b}",
+                         f"v IN (SELECT {a}::{kind})", f"v = ANY (ARRAY[{a}]::{kind}[])", f"greatest(v, {b}) = v",
+                         f"v = {a}::text"):
+                self.same(f"SELECT v FROM t WHERE {test} ORDER BY v")
+            self.same(f"""SELECT min(v), max(v), count(DISTINCT v) FROM t
+                SELECT v, count(*) FROM t GROUP BY v ORDER BY v | SELECT DISTINCT v FROM t ORDER BY v DESC
+                DELETE FROM t WHERE v NOT IN ({a}, {b}) | SELECT v FROM t ORDER BY v | DROP TABLE t""")
+
+    def test_half_a_second_is_rounded_away_from_the_year_2000(self):
+        for year in 1960, 1999, 2026:
+            self.same(f"SELECT '{year}-01-01 01:01:01.5'::timestamp(0), '-1.5 s'::interval(0), '1:1:1.5'::time(0)")
+
     def test_defaults_and_index_directions_are_reflected(self):
         self.same("""CREATE TABLE t (a serial, b int, c int) | CREATE INDEX i ON t (a DESC, b NULLS FIRST, c)
             CREATE UNIQUE INDEX u ON t (b DESC NULLS LAST) | INSERT INTO t (b) VALUES (NULL), (NULL)
