@@ -12,6 +12,9 @@
 
 namespace varve {
 
+// As --listen: only the owner of the directory is served (owner_listener.h).
+inline constexpr std::string_view kNoListenAddress = "none";
+
 struct HostAndPort {
   std::string host;  // an IPv6 address without its brackets
   std::string port;

@@ -6,7 +6,6 @@
 #include <system_error>
 #include <utility>
 
-#include "base/log.h"
 #include "base/strings.h"
 
 namespace varve {
@@ -17,17 +16,17 @@ OwnerListener::OwnerListener(asio::io_context* io, Handler handler)
       acceptor_(asio::make_strand(*io)),
       retry_(acceptor_.get_executor()) {}
 
-void OwnerListener::Start(const std::string& directory, admin::ServedAs served_as) {
+absl::Status OwnerListener::Start(const std::string& directory, admin::ServedAs served_as) {
   directory_.reset(::opendir(directory.c_str()));
   const std::optional<admin::OwnerSocket> socket = admin::OwnerSocketOf(directory, served_as);
   std::error_code error = std::make_error_code(std::errc::no_such_file_or_directory);
   if (socket.has_value() && !acceptor_.open({}, error) && !acceptor_.bind(socket->address, error) &&
       !acceptor_.listen(asio::socket_base::max_listen_connections, error)) {
     Accept();
-    return;
+    return absl::OkStatus();
   }
-  LogWarning(StrCat("cannot listen for local commands on ", directory, ": ", error.message(),
-                    "; they need --server"));
+  return absl::UnavailableError(
+      StrCat("cannot listen for local commands on ", directory, ": ", error.message()));
 }
 
 void OwnerListener::Close() {

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/status/status.h"
 #include "admin/served_directory.h"
 #include "server/client_socket.h"
 // ClientSocket's header chooses asio without boost.
@@ -23,8 +24,7 @@ class OwnerListener {
   using Handler = std::function<void(ClientSocket::Socket socket, const ucred& peer)>;
   OwnerListener(asio::io_context* io, Handler handler);
 
-  // A failure is logged: the server is useful without it.
-  void Start(const std::string& directory, admin::ServedAs served_as);
+  absl::Status Start(const std::string& directory, admin::ServedAs served_as);
   void Close();
 
  private:

@@ -103,6 +103,8 @@ struct Server::State {
 };
 
 absl::Status Server::State::Listen() {
+  address = options.listen;
+  if (address == kNoListenAddress) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const tcp::endpoint endpoint, ParseListenAddress(options.listen));
   if (!endpoint.address().is_loopback() && !service->has_users()) {
     return absl::FailedPreconditionError(
@@ -222,9 +224,14 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Service* service,
                         sql::BackendSignal signal) { self->clients.Signal(process, signal); },
        .has_listeners = [self] { return self->clients.has_listeners(); }});
   self->Tick();
-  self->Accept();
+  const bool has_port = self->acceptor.is_open();
+  if (has_port) self->Accept();
   if (const std::optional<Service::Directory> directory = service->directory()) {
-    self->owners.Start(directory->path, directory->served_as);
+    if (const absl::Status status = self->owners.Start(directory->path, directory->served_as);
+        !status.ok()) {
+      if (!has_port) return status;
+      LogWarning(StrCat(MessageOf(status), "; they need --server"));
+    }
   }
   return server;
 }

@@ -99,9 +99,11 @@ absl::StatusOr<ServerOptions> ChosenServerOptions() {
       return UsageError(StrCat(flag, " needs --tls-certificate and --tls-key"));
     }
   }
+  const bool has_port = FLAGS_listen != kNoListenAddress;
+  if (!has_port && !FLAGS_store.empty()) return UsageError("--store needs an address in --listen");
   std::set<std::string> addresses;
-  for (const std::string& address :
-       {FLAGS_listen, FLAGS_http, FLAGS_https, FLAGS_iceberg, FLAGS_iceberg_https}) {
+  for (const std::string& address : {has_port ? FLAGS_listen : "", FLAGS_http, FLAGS_https,
+                                     FLAGS_iceberg, FLAGS_iceberg_https}) {
     if (address.empty()) continue;
     VARVE_RETURN_IF_ERROR(AsUsageError(ParseListenAddress(address).status()));
     if (!addresses.insert(address).second && !address.ends_with(":0"))
@@ -317,7 +319,7 @@ std::vector<CommandFlag> ServeFlags() {
       {"worker_memory_mb", "N", "memory of each worker process; default: 1024"},
       {"worker_scratch", "DIR", "folder for the workers' files; default: the catalog's"},
       {"worker_scratch_mb", "N", "space of each fold there; default: 8192"},
-      {"listen", "HOST:PORT", "address for clients; default: 127.0.0.1:5477"},
+      {"listen", "HOST:PORT", "address for clients, or none; default: 127.0.0.1:5477"},
       {"advertise", "HOST:PORT", "where other servers reach this one; default: as --listen"},
       {"http", "HOST:PORT", "address for the web interface, HTTP API and metrics"},
       {"https", "HOST:PORT", "the same with TLS, also for other machines"},
