@@ -4,7 +4,7 @@
 #include <set>
 #include <span>
 
-#include "absl/strings/str_format.h"
+#include "base/one_line.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
@@ -18,26 +18,6 @@ constexpr std::string_view kSeparator = ", ";
 bool IsTextType(const Type& type) {
   return type.kind() == TypeKind::kVarchar || type.kind() == TypeKind::kJson ||
          type.kind() == TypeKind::kText;
-}
-
-std::string Quote(std::string_view text) {
-  std::string quoted = "'";
-  for (const char c : text) {
-    if (c == '\'') {
-      quoted += "''";
-    } else if (c == '\\') {
-      quoted += "\\\\";
-    } else if (c == '\n') {
-      quoted += "\\n";
-    } else if (c == '\t') {
-      quoted += "\\t";
-    } else if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      quoted += absl::StrFormat("\\x%02x", static_cast<unsigned char>(c));
-    } else {
-      quoted += c;
-    }
-  }
-  return quoted + "'";
 }
 
 // The columns that are written, in order: those the catalog has.
@@ -149,7 +129,7 @@ std::string ValueText(const Type& type, const Datum& value) {
     return "NULL";
   }
   const std::string text = ToText(type, value);
-  return IsTextType(type) ? Quote(text) : text;
+  return IsTextType(type) ? QuoteOnOneLine(text) : text;
 }
 
 absl::StatusOr<RelationText> ReadRelation(const ReadView& view, const RelationRef& relation,

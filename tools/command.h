@@ -27,10 +27,11 @@ struct CommandFlag {
 
 // Whether a server runs the command for varve.command().
 enum class Served : uint8_t {
-  kNot,       // nothing, or the command asks it by itself
-  kReading,   // it runs the command beside its catalog (served_command.h)
-  kPlanning,  // … where the command only says what it would do: 'plan', --dry-run
-  kSending,   // it sends the catalog's files to the command, which asks for them by itself
+  kNot,        // nothing, or the command asks it by itself
+  kReading,    // it runs the command beside its catalog (served_command.h)
+  kPlanning,   // … where the command only says what it would do: 'plan', --dry-run
+  kComparing,  // … without --check: the command asks by itself, and reads that file
+  kSending,    // it sends the catalog's files to the command, which asks for them by itself
 };
 
 struct Command {
@@ -42,7 +43,7 @@ struct Command {
   size_t min_arguments = 0;
   size_t max_arguments = 0;
   // Other than kNot: the command opens the catalog by OpenCatalogForReading, and neither a flag nor
-  // an argument names a file, but for --catalog.
+  // an argument names a file, but for --catalog and --check.
   Served served = Served::kNot;
   // Prints results to standard output. The code is the program's exit code.
   absl::StatusOr<ExitCode> (*run)(const std::vector<std::string>& arguments) = nullptr;

@@ -23,6 +23,7 @@ Command ImportCommand();
 Command ExportCommand();
 Command LogCommand();
 Command LsCommand();
+Command GoldenCommand();
 Command FilesCommand();
 Command ScanCommand();
 Command GetCommand();

@@ -30,7 +30,7 @@ struct ExitCodeMeaning {
 
 inline constexpr ExitCodeMeaning kExitCodes[] = {
     {kExitOk, "success"},
-    {kExitFindings, "verify, doctor or abandoned found a problem, or heal left one"},
+    {kExitFindings, "verify, doctor, golden or abandoned found a problem, or heal left one"},
     {kExitUsage, "usage: unknown command, flag or column, malformed value or predicate"},
     {kExitNoRow, "get: no row has this key"},
     {kExitNotFound, "not found: no catalog, snapshot, relation, table or input of that name"},

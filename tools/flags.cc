@@ -27,6 +27,7 @@ constexpr gflags::uint64 kNoLimit = std::numeric_limits<gflags::uint64>::max();
 }  // namespace
 
 DEFINE_string(catalog, "", "directory of the catalog");
+DEFINE_bool(all, false, "all schemas, or all commands");
 DEFINE_string(ref, "", "branch or tag to read");
 DEFINE_string(format, "table", "table, csv, json or markdown");
 DEFINE_string(from, "", "where an import reads, or where a diff or the changes start");

@@ -22,6 +22,8 @@ DECLARE_string(at);
 DECLARE_string(at_time);
 DECLARE_string(path);
 DECLARE_string(ducklake_version);
+DECLARE_string(ref);
+DECLARE_bool(all);
 DECLARE_bool(history);
 DECLARE_uint64(limit);
 DECLARE_string(catalog);

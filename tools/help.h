@@ -7,6 +7,7 @@
 
 namespace varve {
 
+// Lists the commands of daily work.
 std::string ProgramHelp();
 std::string CommandHelp(const Command& command);
 std::string VersionText();

@@ -15,6 +15,7 @@
 #include "base/version.h"
 #include "tools/command_line.h"
 #include "tools/commands.h"
+#include "tools/flags.h"
 #include "tools/help.h"
 #include "tools/stdout.h"
 
@@ -34,9 +35,45 @@ std::string FlagText(const CommandFlag& flag) {
   return StrCat("--", DashedName(flag.name), flag.value.empty() ? "" : "=", flag.value);
 }
 
+std::string HelpOfGroups(const std::vector<CommandGroup>& groups) {
+  std::string text =
+      "varve: a catalog server for DuckLake\n\n"
+      "usage: varve COMMAND [ARGUMENTS] [FLAGS]\n";
+  size_t width = 0;
+  for (const Command& command : Commands()) {
+    width = std::max(width, command.name.size());
+  }
+  for (const CommandGroup& group : groups) {
+    StrAppend(&text, "\n", group.title, " commands:\n");
+    for (const Command& command : group.commands) {
+      StrAppend(&text, "  ", Padded(command.name, width), "  ", command.summary, "\n");
+    }
+  }
+  StrAppend(&text,
+            "\n"
+            "'varve help COMMAND' shows arguments and flags; 'varve --version' shows versions.\n"
+            "Select a catalog with --catalog=PATH or VARVE_CATALOG, or a server with\n"
+            "--server=HOST:PORT.\n");
+#ifndef VARVE_HAS_SQL
+  StrAppend(&text,
+            "This program was built without SQL: sql, serve, promote and user are missing.\n");
+#endif
+  return text;
+}
+
+std::string FullHelp() {
+  std::string text = StrCat(HelpOfGroups(CommandGroups()), "\nexit codes:\n");
+  for (const ExitCodeMeaning& code : kExitCodes) {
+    StrAppend(&text, code.code < 10 ? "   " : "  ", static_cast<int>(code.code), "  ", code.meaning,
+              "\n");
+  }
+  return text;
+}
+
 absl::StatusOr<ExitCode> RunHelp(const std::vector<std::string>& arguments) {
-  std::string text = ProgramHelp();
+  std::string text = FLAGS_all ? FullHelp() : ProgramHelp();
   if (!arguments.empty()) {
+    if (FLAGS_all) return UsageError("--all and COMMAND are mutually exclusive");
     const Command* command = FindCommand(arguments[0]);
     if (command == nullptr) {
       return UsageError(
@@ -53,34 +90,15 @@ absl::StatusOr<ExitCode> RunHelp(const std::vector<std::string>& arguments) {
 }  // namespace
 
 std::string ProgramHelp() {
-  std::string text =
-      "varve: a catalog server for DuckLake\n\n"
-      "usage: varve COMMAND [ARGUMENTS] [FLAGS]\n";
-  size_t width = 0;
-  for (const Command& command : Commands()) {
-    width = std::max(width, command.name.size());
+  constexpr std::string_view kDaily[] = {
+      "serve", "import",  "export", "ls",      "log",         "sql",        "branch", "merge",
+      "tag",   "restore", "undrop", "retract", "maintenance", "checkpoint", "verify"};
+  CommandGroup daily{.title = "everyday"};
+  for (const std::string_view name : kDaily) {
+    if (const Command* command = FindCommand(name)) daily.commands.push_back(*command);
   }
-  for (const CommandGroup& group : CommandGroups()) {
-    StrAppend(&text, "\n", group.title, " commands:\n");
-    for (const Command& command : group.commands) {
-      StrAppend(&text, "  ", Padded(command.name, width), "  ", command.summary, "\n");
-    }
-  }
-  StrAppend(&text,
-            "\n"
-            "'varve help COMMAND' shows arguments and flags; 'varve --version' shows versions.\n"
-            "Select a catalog with --catalog=PATH or VARVE_CATALOG, or a server with\n"
-            "--server=HOST:PORT.\n");
-#ifndef VARVE_HAS_SQL
-  StrAppend(&text,
-            "This program was built without SQL: sql, serve, promote and user are missing.\n");
-#endif
-  StrAppend(&text, "\nexit codes:\n");
-  for (const ExitCodeMeaning& code : kExitCodes) {
-    StrAppend(&text, code.code < 10 ? "   " : "  ", static_cast<int>(code.code), "  ", code.meaning,
-              "\n");
-  }
-  return text;
+  return StrCat(HelpOfGroups({daily}),
+                "'varve help --all' lists all commands, and the exit codes.\n");
 }
 
 std::string CommandHelp(const Command& command) {
@@ -117,6 +135,7 @@ Command HelpCommand() {
   return {.name = "help",
           .arguments = "[COMMAND]",
           .summary = "list the commands, or describe one",
+          .flags = {{"all", "", "list all commands, and the exit codes"}},
           .max_arguments = 1,
           .run = RunHelp};
 }

@@ -6,10 +6,10 @@
 
 #include "base/strings.h"
 #include "tools/commands.h"
+#include "tools/flags.h"
 #include "tools/operation_command.h"
 
 DEFINE_string(schema, "", "the schema to restore");
-DEFINE_bool(all, false, "restore all schemas");
 
 namespace varve {
 namespace {

@@ -64,6 +64,7 @@ absl::Status CheckServed(const CommandLine& line) {
     VARVE_RETURN_IF_ERROR(CheckOnlyPlans(line));
   }
   for (const CommandLine::Flag& flag : line.flags) {
+    if (flag.name == "check") return UsageError("--check: a server reads no file for its clients");
     if (flag.name == "catalog" || flag.name == "lakes" || flag.name == "server") {
       return UsageError(StrCat("--", flag.name, ": the lake is the one of the connection"));
     }

@@ -136,12 +136,21 @@ TEST(CommandLine, TheCatalogComesFromTheFlagOrTheEnvironment) {
 }
 
 TEST(CommandLine, HelpListsCommandsAndExitCodes) {
-  const Outcome help = RunVarve("", {"help"});
+  const Outcome help = RunVarve("", {"help", "--all"});
   EXPECT_EQ(help.exit_code, 0);
   EXPECT_THAT(help.err, IsEmpty());
   EXPECT_THAT(help.out, ContainsRegex("\n  scan +print the rows of a relation\n"));
   EXPECT_THAT(help.out, HasSubstr("\n\nrecovery commands:\n  heal "));
   EXPECT_THAT(help.out, HasSubstr("\n   3  get: no row has this key\n"));
+}
+
+TEST(CommandLine, HelpListsFifteenCommandsAtFirst) {
+  const Outcome help = RunVarve("", {"help"});
+  const bool has_sql = RunVarve("", {"help", "sql"}).exit_code == 0;
+  EXPECT_EQ(std::ranges::count_if(Lines(help.out),
+                                  [](const std::string& line) { return line.starts_with("  "); }),
+            has_sql ? 15 : 13);
+  EXPECT_THAT(help.out, HasSubstr("varve help --all"));
   EXPECT_EQ(RunVarve("", {"--help"}).out, help.out);
   EXPECT_EQ(RunVarve("", {"-h"}).out, help.out);
 }

@@ -37,7 +37,7 @@ TEST(Completion, BashCompletesCommandsAndTheirFlags) {
 }
 
 TEST(Completion, OtherFormsNameEveryCommand) {
-  const std::string commands = RunVarve("", {"help"}).out;
+  const std::string commands = RunVarve("", {"help", "--all"}).out;
   for (const char* form : {"zsh", "fish", "man"}) {
     const Outcome outcome = RunVarve("", {"completion", form});
     EXPECT_EQ(outcome.exit_code, 0);

@@ -26,7 +26,7 @@ std::vector<std::string> Documentation() {
 std::vector<std::string> CommandsOfHelp() {
   std::vector<std::string> commands;
   bool listing = false;
-  for (const std::string& line : Lines(RunVarve("", {"help"}).out)) {
+  for (const std::string& line : Lines(RunVarve("", {"help", "--all"}).out)) {
     if (line.ends_with(" commands:")) {
       listing = true;
     } else if (line.empty()) {
@@ -102,7 +102,7 @@ TEST(Documentation, ListsTheFlagsOfEveryCommand) {
 TEST(Documentation, ListsTheExitCodes) {
   std::vector<std::string> of_help;
   bool listing = false;
-  for (const std::string& line : Lines(RunVarve("", {"help"}).out)) {
+  for (const std::string& line : Lines(RunVarve("", {"help", "--all"}).out)) {
     if (listing) {
       const size_t number = line.find_first_not_of(' ');
       const size_t gap = line.find("  ", number);

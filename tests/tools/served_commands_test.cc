@@ -59,6 +59,7 @@ const std::map<std::string, std::vector<Words>, std::less<>>& Calls() {
       {"doctor", {{}, {"--format=csv"}}},
       {"verify", {{}, {"--format=json"}}},
       {"abandoned", {{}, {"--from=x"}}},
+      {"golden", {{}, {"--at=60"}, {"--ref=nothing"}, {"--check=/dev/null"}, {"--check="}}},
       {"pins", {{}}},
       {"audit", {{}, {"--limit=1"}}},
       {"gc", {{"plan", "--keep-last=10"}, {"plan"}}},
@@ -86,7 +87,7 @@ const std::map<std::string, std::set<std::string>>& CommandsWithFlags() {
   static const auto& commands = *new std::map<std::string, std::set<std::string>>([] {
     std::map<std::string, std::set<std::string>> found;
     bool lists = false;
-    for (const std::string& line : Lines(RunVarve("", {"help"}).out)) {
+    for (const std::string& line : Lines(RunVarve("", {"help", "--all"}).out)) {
       if (line.ends_with(" commands:") || line.empty()) {
         lists = !line.empty();
       } else if (lists) {
@@ -156,6 +157,7 @@ TEST_F(ServedCommands, HaveNoFlagsThatNameFiles) {
                                           "at-time",
                                           "catalog",
                                           "lakes",  // refused, as --catalog is
+                                          "check",  // likewise
                                           "changes-retention",
                                           "clean-read",
                                           "columns",
@@ -232,6 +234,7 @@ TEST_F(ServedCommands, RefuseWhatIsNotTheLakesOwn) {
                                                {"--catalog", "/nowhere", "ls", "tables"},
                                                {"ls", "tables", "--server=127.0.0.1:1"},
                                                {"ls", "tables", "--flagfile=/etc/passwd"},
+                                               {"golden", "--check=/dev/null"},
                                                {"ls", "--help"},
                                                {"--version"},
                                                {"nothing"},
