@@ -1,4 +1,4 @@
-# make build | test | test-slow | test-client | test-ecosystem | demo | install | dist | deb | bench | bench-client | lint | format | test-asan | test-tsan | fuzz | soak
+# make build | test | test-slow | test-client | test-ecosystem | demo | install | wheel | dist | deb | bench | bench-client | lint | format | test-asan | test-tsan | fuzz | soak
 #
 # Each target does all it needs on a fresh Debian: packages, configuration, build, run.
 
@@ -30,8 +30,8 @@ installed_client = $(CURDIR)/build/third_party/client-$(1)/duckdb
 CLIENT_SHELL := $(if $(DUCKDB),$(abspath $(shell command -v "$(DUCKDB)")),$(call installed_client,$(CLIENT)))
 WITH_CLIENT := AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(CLIENT_SHELL)"
 
-.PHONY: build install dist deb test test-slow test-client test-ecosystem test-asan test-tsan fuzz soak demo bench bench-client lint format
-.PHONY: build-packages packaging-packages packages pyiceberg ducklakepy test-packages client quick-start-clients
+.PHONY: build programs install wheel dist deb test test-slow test-client test-ecosystem test-asan test-tsan fuzz soak demo bench bench-client lint format
+.PHONY: build-packages packaging-packages packages pyiceberg ducklakepy wheel-tools test-packages client quick-start-clients
 # Prerequisites run in order: apt takes one caller at a time, and a client that cannot be installed ends a target early.
 .NOTPARALLEL:
 .DEFAULT_GOAL := build
@@ -70,6 +70,9 @@ DUCKLAKEPY_PACKAGES := ducklakepy==0.1.0.dev0 sqlalchemy==2.1.10 'psycopg[binary
 ducklakepy: packages
 	@scripts/install_python_packages.sh ducklakepy $(DUCKLAKEPY_PACKAGES)
 
+wheel-tools: packages
+	@scripts/install_python_packages.sh wheel-tools auditwheel==6.4.2 pytest==8.4.2
+
 # Large optional dependencies of tests, which are skipped without them: an object store, drivers, a browser, PyIceberg.
 test-packages: packages pyiceberg
 	@scripts/install_packages.sh scripts/ceph_packages.txt
@@ -95,21 +98,25 @@ build: build-packages
 
 LIBDUCKDB := build/third_party/duckdb/libduckdb.so
 
-install: build-packages
+programs: build-packages
 	$(call build,release,varve varve_shared)
+
+install: programs
 	@DESTDIR="$(DESTDIR)" scripts/install.sh build/release $(LIBDUCKDB) $(PREFIX)
 
+# The Python package with the program, in build/ (docs/installation.md).
+wheel: packaging-packages programs
+	@/usr/bin/python3 -B python/backend/varve_wheel.py build/release build
+
 # An archive that runs from any folder, in build/ (docs/installation.md).
-dist: packaging-packages
-	$(call build,release,varve varve_shared)
+dist: packaging-packages programs
 	@scripts/make_dist.sh build/release build
 
 # A package for this release of Debian, in build/.
-deb: packaging-packages
-	$(call build,release,varve varve_shared)
+deb: packaging-packages programs
 	@scripts/make_deb.sh build/release $(LIBDUCKDB) build
 
-test: client quick-start-clients packages pyiceberg ducklakepy
+test: client quick-start-clients packages pyiceberg ducklakepy wheel-tools
 	$(call build,release)
 	@echo "== test"
 	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release --label-exclude slow; status=$$?; \

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs the Debian packages of scripts/packages.txt, or of another list, that are missing.
 #
-# Usage: install_packages.sh [--simulate] [list [group...]]     --simulate: resolve them, but install nothing
+# Usage: install_packages.sh [--simulate | --list] [list [group...]]
+#   --simulate: resolve them, but install nothing; --list: only print their names
 #
 # Versions are pinned on Debian 12 only. Other systems with apt get the versions that they offer, and on a system
 # without apt, CMake says what is missing.
@@ -12,9 +13,12 @@
 # instead, with a warning. A package listed without a version is taken in any version.
 set -euo pipefail
 
-simulate=()
+simulate=() lists=false
 if [[ ${1:-} == --simulate ]]; then
   simulate=(--simulate)
+  shift
+elif [[ ${1:-} == --list ]]; then
+  lists=true
   shift
 fi
 list="${1:-$(dirname "$0")/packages.txt}"
@@ -73,6 +77,10 @@ while IFS='=' read -r name pinned; do
 done < <(listed)
 
 if ((${#missing[@]} == 0)); then
+  exit 0
+fi
+if "$lists"; then
+  echo "${missing[@]%%=*}"
   exit 0
 fi
 say "missing: ${missing[*]%=}"

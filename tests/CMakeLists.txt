@@ -88,6 +88,8 @@ if(VARVE_SQL)
   file(STRINGS client/core.txt core REGEX "^[a-z]")
   if(VARVE_SANITIZE)  # the others would take too long
     list(FILTER core INCLUDE REGEX "^data_loss_test")
+  else()
+    varve_client_test(tests/python/wheel_test -m unittest tests.python.wheel_test)
   endif()
   foreach(line IN LISTS core)
     separate_arguments(settings UNIX_COMMAND "${line}")

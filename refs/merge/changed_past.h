@@ -1,4 +1,4 @@
-// DuckDB's flush and compaction can change values (docs/compatibility.md), also in the snapshots
+// DuckDB's flush and compaction can change values (docs/wrong-answers.md), also in the snapshots
 // before a branch began. Such files must not replace main's.
 //
 // Thread-safety: a free function.

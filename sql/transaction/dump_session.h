@@ -1,4 +1,4 @@
-// What is different for pg_dump, and for a restore of its output (docs/operations.md).
+// What is different for pg_dump, and for a restore of its output (docs/backup.md).
 //
 // A restore treats a lake as unrelated tables: it drops and fills them one by one, with --jobs in
 // any order. Outside of one, the same statements would damage a lake.

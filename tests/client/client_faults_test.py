@@ -1,6 +1,6 @@
 """DuckDB has each fault that random histories leave out with a catalog in a file too, so none of them is Varve's.
 
-A failure here means that history/client_faults.py and docs/compatibility.md list the wrong versions for a fault.
+A failure here means that history/client_faults.py and docs/wrong-answers.md list the wrong versions for a fault.
 """
 
 import contextlib

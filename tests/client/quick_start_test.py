@@ -26,7 +26,7 @@ print(json.dumps([dict(zip((column[0] for column in result.description), row)) f
 class QuickStartTest(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        section = (ROOT / "README.md").read_text().partition("\n## Quick start\n")[2].partition("\n## ")[0]
+        section = (ROOT / "README.md").read_text().partition("\n## Run a server\n")[2].partition("\n## ")[0]
         commands, statements = section.split("```")[1::2]
         [serve] = re.findall(r"^varve (serve .*)", commands, re.MULTILINE)
         [page] = re.findall(r"Open http://(\S+)", section)

@@ -164,7 +164,7 @@ class OnBareSystem:
 
     def test_it_has_its_licences_and_needs_the_documented_glibc(self):
         unpacked = self.home / "my programs"
-        for name in ("duckdb", "librocksdb7.8", "libssl3", "common-licenses/LGPL-3"):
+        for name in ("duckdb", "librocksdb-dev", "libssl3", "common-licenses/LGPL-3"):
             self.assertGreater((unpacked / "share/doc/varve/licenses" / name).stat().st_size, 500)
         self.assertLessEqual({file.name for file in ROOT.glob("build/third_party/duckdb/libduckdb*.so")},
                              set(os.listdir(unpacked / "lib/varve")))

@@ -21,7 +21,7 @@ class Mirror:
             FROM ducklake_table_changes(current_catalog(), '{schema}', '{name}', {first}, {last}) ORDER BY ALL""")
 
     def meets_fault(self, table, first, last):
-        """Whether DuckDB is known to list the changes of these snapshots wrongly (docs/compatibility.md)."""
+        """Whether DuckDB is known to list the changes of these snapshots wrongly (docs/wrong-answers.md)."""
         lake, (schema, name) = self.lake, table.name.split(".")
         ((table_id, has_inlined_deletes),) = lake.metadata(lake.main, f"""
             SELECT table_id, to_regclass('ducklake_inlined_delete_' || table_id) IS NOT NULL

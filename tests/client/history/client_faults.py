@@ -1,6 +1,6 @@
 """The faults of DuckDB that no catalog can mend, and what histories leave out because of each.
 
-docs/compatibility.md lists them under the same names. ../client_faults_test.py shows each without Varve.
+docs/wrong-answers.md lists them under the same names. ../client_faults_test.py shows each without Varve.
 """
 
 import functools

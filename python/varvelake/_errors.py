@@ -1,0 +1,46 @@
+"""The exit codes of the program, as exceptions."""
+
+from collections.abc import Mapping
+
+FINDINGS = 1
+
+
+class Error(Exception):
+    """The base of all errors of Varve. Those of SQL statements are DuckDB's own."""
+
+
+class InvalidArgument(Error, ValueError):
+    """An argument or option is unknown or malformed."""
+
+
+class NotFound(Error):
+    """There is no such lake, branch, table, snapshot or file."""
+
+
+class AlreadyExists(Error):
+    """The name is taken."""
+
+
+class Unavailable(Error):
+    """The server cannot be reached, or another server has the catalog."""
+
+
+class Refused(Error):
+    """The lake's state or the user's role does not allow the operation."""
+
+
+class Conflict(Refused):
+    """A merge changed nothing. `objects` has the reason for each conflicting object, by its name."""
+
+    def __init__(self, message: str, objects: Mapping[str, str] | None = None) -> None:
+        super().__init__(message)
+        self.objects = dict(objects or {})
+
+
+class GoldenMismatch(Error, AssertionError):
+    """The lake differs from a golden file. The message has the differences."""
+
+
+def error_of(exit_code: int, message: str) -> Error:
+    kinds = {2: InvalidArgument, 3: NotFound, 4: NotFound, 6: Unavailable, 9: AlreadyExists, 11: Refused}
+    return kinds.get(exit_code, Error)(message.strip().removeprefix("varve: ") or f"exit code {exit_code}")

@@ -1,0 +1,235 @@
+"""Lakes and branches. Each operation is a command of the program; each query is DuckDB's."""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import subprocess
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from . import _program
+from ._address import Address
+from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, NotFound, Refused
+from ._local_server import LocalServer, create, is_missing, open_log
+
+if TYPE_CHECKING:  # the command varve and pytest import this module, and should not wait for DuckDB
+    from duckdb import DuckDBPyConnection  # type: ignore[import]
+
+PathName = str | os.PathLike[str]
+Rows = list[dict[str, Any]]
+AnyLake = TypeVar("AnyLake", bound="Lake")
+
+
+def rows_of(output: str) -> Rows:
+    return [json.loads(line) for line in output.split("\n") if line]
+
+
+class Lake:
+    """Main, a branch or a tag. Get one from open or connect, and use it in one thread at a time."""
+
+    def __init__(self, address: Address, server: LocalServer | None = None, parent: Lake | None = None) -> None:
+        self._address = address
+        self._server = server
+        self._connection: DuckDBPyConnection | None = None
+        self._is_closed = False
+        self._parent = parent
+        self._children: set[Lake] = set()
+        if parent is not None:
+            parent._children.add(self)
+
+    def __enter__(self: AnyLake) -> AnyLake:
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, error: object, traceback: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes its DuckDB connection and those of its refs, which rolls their open transactions back."""
+        if self._is_closed:
+            return
+        self._is_closed = True
+        if self._parent is not None:
+            self._parent._children.remove(self)
+        for child in list(self._children):
+            child.close()
+        if self._connection is not None:
+            self._connection.close()
+        if self._server is not None:
+            self._server.close()
+
+    @property
+    def conninfo(self) -> str:
+        """The libpq connection string for other clients, without a password."""
+        return self._address.conninfo()
+
+    def duckdb(self) -> DuckDBPyConnection:
+        """A connection whose default database is this lake, named `lake`. It is the same one until it is closed."""
+        return self._connection if self._is_connected() else self._connect()
+
+    def attach(self, connection: DuckDBPyConnection, name: str = "lake") -> DuckDBPyConnection:
+        """Attaches this lake to a connection of yours, and returns that."""
+        self._check_open()
+        connection.execute(self._address.attach_statements(name, None))
+        return connection
+
+    def branch(self, name: str, *, strict: bool = True, replace: bool = False, lifetime: str | None = None) -> Branch:
+        """Creates a branch. As a `with` block, it is merged into main on success and kept on an error."""
+        self._call("branch", ["create", name], replace=replace, for_=lifetime)
+        return Branch(self._address_of(name), self, name, strict)
+
+    def ref(self, name: str) -> Lake:
+        """An existing branch or tag. Leaving its `with` block merges nothing."""
+        return Lake(self._address_of(name), parent=self)
+
+    def merge(self, name: str, *, strict: bool = True) -> Rows:
+        """Publishes a branch on main, and drops it. With `strict`, a table that both have loaded is a Conflict."""
+        try:
+            return self.run("merge", name, strict=strict)
+        except Refused as refusal:
+            report = rows_of(self._call("merge", [name], strict=strict, dry_run=True, format="json").stdout)
+            if objects := {row["object"]: row["conflict"] for row in report if row["conflict"]}:
+                raise Conflict(str(refusal), objects) from None
+            raise
+
+    def restore(self, name: str, *, to: int) -> None:
+        """Gives a table, view or macro its state of an earlier snapshot, as a new snapshot."""
+        self._call("restore", [name], to=to)
+
+    def run(self, command: str, /, *arguments: object, **flags: object) -> Rows:
+        """Runs a command that takes --server and --format, and returns its rows. Findings are an Error."""
+        done = self._call(command, arguments, format="json", **flags)
+        if done.returncode == FINDINGS:
+            raise Error(done.stderr + done.stdout)
+        return rows_of(done.stdout)
+
+    def golden(self, *, at: int | None = None) -> str:
+        """The definitions and row counts, as stable text."""
+        return self._call("golden", [], at=at).stdout
+
+    def check_golden(self, file: PathName, *, at: int | None = None) -> None:
+        done = self._call("golden", [], check=os.fspath(file), at=at)
+        if done.returncode == FINDINGS:
+            raise GoldenMismatch(done.stdout)
+
+    def _address_of(self, name: str) -> Address:
+        for kind in "branch", "tag":
+            for ref in self.run(kind, "list"):
+                if ref["name"] == name:
+                    return self._address.of_ref(name, ref["id"])
+        raise NotFound(f"there is no branch or tag {name!r}")
+
+    def _check_open(self) -> None:
+        if self._is_closed:
+            raise Error("this lake or branch is closed")
+
+    def _call(self, command: str, arguments: Sequence[object], /, **flags: object) -> subprocess.CompletedProcess[str]:
+        self._check_open()
+        options = dict(server=self.conninfo, metadata_schema=self._address.metadata_schema, **flags)
+        return _program.run(command, arguments, options, self._address.password)
+
+    def _is_connected(self) -> bool:
+        import duckdb
+
+        if self._connection is None:
+            return False
+        try:
+            self._connection.extract_statements("")  # leaves a pending result and a transaction alone
+        except duckdb.ConnectionException:
+            return False
+        return True
+
+    def _connect(self, data_path: str | None = None) -> DuckDBPyConnection:
+        import duckdb
+
+        self._check_open()
+        connection = duckdb.connect()
+        connection.execute(self._address.attach_statements("lake", data_path) + "; USE lake")
+        self._connection = connection
+        return connection
+
+    def _is_in_transaction(self) -> bool:
+        """DuckDB tells that only by refusing to begin another."""
+        import duckdb
+
+        try:
+            if self._is_connected():
+                self.duckdb().begin().rollback()
+        except duckdb.TransactionException:
+            return True
+        return False
+
+
+class Branch(Lake):
+    """A new branch, from Lake.branch."""
+
+    def __init__(self, address: Address, source: Lake, name: str, strict: bool) -> None:
+        super().__init__(address, parent=source)
+        self.name = name
+        self._strict = strict
+        self._is_gone = False
+
+    def __exit__(self, kind: type[BaseException] | None, error: object, traceback: object) -> None:
+        try:
+            if kind is None and not self._is_gone:
+                self.publish()
+        finally:
+            self.close()
+
+    def publish(self) -> Rows:
+        """Merges it into main now, and closes it."""
+        if self._is_in_transaction():
+            raise Refused(f"branch {self.name!r} was not merged: its connection has an uncommitted transaction")
+        report = self.merge(self.name, strict=self._strict)
+        self._is_gone = True
+        self.close()
+        return report
+
+    def discard(self) -> None:
+        """Drops it with its changes, and closes it."""
+        self._call("branch", ["drop", self.name])
+        self._is_gone = True
+        self.close()
+
+
+def absolute(data_path: PathName | None) -> str | None:
+    """Other processes have other working directories."""
+    if data_path is None:
+        return None
+    path = os.fspath(data_path)
+    return os.path.join(path if "://" in path else Path(path).expanduser().resolve(), "")
+
+
+def attached(lake: Lake, data_path: str | None) -> Lake:
+    """DuckDB creates a missing lake in its own version, and refuses another data path than that of an existing one."""
+    try:
+        if data_path is None:
+            lake._call("log", [], limit=1)
+        else:
+            lake._connect(data_path)
+    except BaseException:
+        lake.close()
+        raise
+    return lake
+
+
+def open(path: PathName, data_path: PathName | None = None, *, metadata_schema: str | None = None,
+         **server_flags: object) -> Lake:
+    """Starts or joins the private server of a catalog directory. `server_flags` are those of varve serve."""
+    catalog = Path(path).expanduser().resolve()
+    if data_path is None and is_missing(catalog):
+        raise NotFound(f"there is no lake at {catalog}; pass data_path to create one")
+    catalog.parent.mkdir(parents=True, exist_ok=True)
+    with open_log(catalog) as turn:
+        fcntl.flock(turn, fcntl.LOCK_EX)  # two clients cannot create one lake at the same time
+        if is_missing(catalog):
+            create(catalog)
+        server = LocalServer(catalog, _program.flags_of(server_flags))
+        return attached(Lake(Address(server.parameters, metadata_schema), server), absolute(data_path))
+
+
+def connect(url: str, data_path: PathName | None = None, *, metadata_schema: str | None = None) -> Lake:
+    """Connects to a running server: postgresql://USER:PASSWORD@HOST:PORT/LAKE, or just HOST:PORT."""
+    return attached(Lake(Address.parse(url, metadata_schema)), absolute(data_path))

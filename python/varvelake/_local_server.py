@@ -1,0 +1,106 @@
+"""Starts or joins the private server of a catalog directory (_supervisor.py)."""
+
+import contextlib
+import errno
+import json
+import os
+import pwd
+import socket
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import Any, BinaryIO
+
+from . import _supervisor
+from ._errors import Refused, Unavailable, error_of
+from ._program import PROGRAM
+
+ATTEMPTS = 100
+
+
+class LocalServer:
+    """Keeps the server running until close, or until this process ends."""
+
+    def __init__(self, catalog: Path, flags: list[str]) -> None:
+        status = catalog.stat()
+        identity = f"{status.st_dev}-{status.st_ino}"
+        # For libpq: the socket of admin/served_directory.h.
+        self.parameters = {"host": f"@varve/catalog/{identity}", "hostaddr": "", "port": "1", "dbname": "lake",
+                           "user": "owner"}
+        with contextlib.suppress(KeyError):
+            self.parameters["requirepeer"] = pwd.getpwuid(os.geteuid()).pw_name
+        self._process = os.getpid()
+        # A bare descriptor, which no garbage collection closes: connections may outlive this object.
+        self._descriptor, greeting = join(f"\0varvelake/{os.geteuid()}/{identity}", catalog, flags)
+        if "error" in greeting:
+            self.close()
+            raise error_of(greeting["exit_code"], greeting["error"])
+        if not set(flags) <= set(greeting["flags"]):
+            self.close()
+            raise Refused(f"the server of {catalog} is running with the options {greeting['flags']}, not {flags}; "
+                          "close the lake everywhere to change them")
+
+    def close(self) -> None:
+        """Waits for the server to stop if nobody else uses it. Requires: this is the first call."""
+        with socket.socket(fileno=self._descriptor) as connection, contextlib.suppress(ConnectionError):
+            if os.getpid() == self._process:  # a forked child must not end its parent's use
+                connection.settimeout(None)
+                connection.shutdown(socket.SHUT_WR)
+                connection.recv(1)
+
+
+def is_missing(catalog: Path) -> bool:
+    return not catalog.exists() or (catalog.is_dir() and not any(catalog.iterdir()))
+
+
+def create(catalog: Path) -> None:
+    """A catalog without a lake, which other users cannot read. The names of the sockets need its final inode."""
+    with subprocess.Popen([PROGRAM, "serve", f"--catalog={catalog}", "--listen=none"], umask=0o077,
+                          stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                          preexec_fn=_supervisor.stop_with_parent) as server:
+        assert server.stdout is not None
+        if server.stdout.readline():
+            server.terminate()
+        _, log = server.communicate()
+    if server.returncode != 0:
+        raise error_of(server.returncode, log.decode(errors="replace"))
+
+
+def open_log(catalog: Path) -> BinaryIO:
+    return open(f"{catalog}.log", "a+b", opener=lambda path, mode: os.open(path, mode, 0o600))
+
+
+def join(address: str, catalog: Path, flags: list[str]) -> tuple[int, dict[str, Any]]:
+    for _ in range(ATTEMPTS):
+        # A supervisor that is starting or stopping refuses or resets the connection.
+        with socket.socket(socket.AF_UNIX) as connection, contextlib.suppress(ConnectionError):
+            connection.settimeout(None)
+            connect_or_start(connection, address, catalog, flags)
+            if not _supervisor.is_same_user(connection):
+                raise Unavailable(f"another user has taken the socket of {catalog}")
+            with connection.makefile("rb") as reader:
+                greeting = reader.readline()
+            if greeting:
+                return connection.detach(), json.loads(greeting)
+        time.sleep(0.02)
+    raise Unavailable(f"the server does not start; see {catalog}.log")
+
+
+def connect_or_start(connection: socket.socket, address: str, catalog: Path, flags: list[str]) -> None:
+    """Whoever binds the address starts the supervisor."""
+    with socket.socket(socket.AF_UNIX) as listener:
+        try:
+            listener.bind(address)
+        except OSError as error:
+            if error.errno != errno.EADDRINUSE:
+                raise
+            connection.connect(address)
+            return
+        listener.listen(socket.SOMAXCONN)
+        connection.connect(address)
+        supervisor = [sys.executable, "-I", _supervisor.__file__, str(listener.fileno())]
+        with open_log(catalog) as log:
+            subprocess.run([*supervisor, str(PROGRAM), str(catalog), *flags],
+                           stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=log, check=True,
+                           pass_fds=[listener.fileno()], start_new_session=True)

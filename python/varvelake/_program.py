@@ -1,0 +1,37 @@
+"""Runs the bundled program."""
+
+import os
+import signal
+import subprocess
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from ._errors import FINDINGS, error_of
+
+PROGRAM = Path(__file__).resolve().parent / "bin" / "varve"
+
+
+def flags_of(options: Mapping[str, object]) -> list[str]:
+    """dry_run=True is --dry-run, and from_="b" is --from=b. None leaves a flag out."""
+    return ["--" + name.rstrip("_").replace("_", "-")
+            + ("" if value is True else "=false" if value is False else f"={value}")
+            for name, value in sorted(options.items()) if value is not None]
+
+
+def run(command: str, arguments: Sequence[object], options: Mapping[str, object],
+        password: str | None = None) -> subprocess.CompletedProcess[str]:
+    """Raises the command's error, unless it has only reported findings."""
+    environment = dict(os.environ) | ({} if password is None else {"PGPASSWORD": password})
+    done = subprocess.run([str(PROGRAM), command, *flags_of(options), "--", *map(str, arguments)], env=environment,
+                          stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="surrogateescape")
+    if done.returncode not in (0, FINDINGS):
+        raise error_of(done.returncode, done.stderr)
+    return done
+
+
+def main() -> None:
+    """The command varve."""
+    for ignored_by_python in signal.SIGPIPE, signal.SIGXFSZ:
+        signal.signal(ignored_by_python, signal.SIG_DFL)
+    os.execv(PROGRAM, [str(PROGRAM), *sys.argv[1:]])

@@ -1,0 +1,51 @@
+"""Fixtures that give each test its own branch. pytest finds them when varvelake is installed."""
+
+import contextlib
+import uuid
+from collections.abc import Callable, Iterator
+
+import pytest  # type: ignore[import]
+
+from ._errors import NotFound
+from ._lake import Branch, Lake, PathName, connect, open
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    group = parser.getgroup("varve")
+    group.addoption("--varve-lake", metavar="PATH|URL", help="the lake to branch from; default: an empty one")
+    group.addoption("--varve-update-golden", action="store_true", help="write golden files instead of checking them")
+
+
+@pytest.fixture(scope="session")  # type: ignore[misc]
+def varve_lake(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lake]:
+    """The lake that tests branch from."""
+    place = pytestconfig.getoption("varve_lake")
+    if place is None:
+        folder = tmp_path_factory.mktemp("varve")
+        lake = open(folder / "lake.varve", data_path=folder / "data")
+    else:
+        lake = connect(place) if "://" in place else open(place)
+    with lake:
+        yield lake
+
+
+@pytest.fixture  # type: ignore[misc]
+def varve_branch(varve_lake: Lake) -> Iterator[Branch]:
+    """A branch that is dropped after the test, or after a day if the test run is killed."""
+    branch = varve_lake.branch(f"test/{uuid.uuid4().hex}", lifetime="1d")
+    yield branch
+    branch.close()
+    with contextlib.suppress(NotFound):  # the test has merged or dropped it
+        varve_lake.run("branch", "drop", branch.name)
+
+
+@pytest.fixture  # type: ignore[misc]
+def varve_golden(varve_branch: Branch, request: pytest.FixtureRequest) -> Callable[[PathName], None]:
+    """Checks the test's branch against a file, whose path is relative to the test's folder."""
+    def check(name: PathName) -> None:
+        file = request.path.parent / name
+        if request.config.getoption("varve_update_golden"):
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(varve_branch.golden(), encoding="utf-8")
+        varve_branch.check_golden(file)
+    return check

@@ -1,0 +1,48 @@
+"""The text of varve golden changes with definitions and row counts, and with nothing else."""
+
+from pathlib import Path
+
+import pytest
+import varvelake
+
+CHANGES = r"""INSERT INTO t VALUES (1); DELETE FROM t WHERE id < 30; DELETE FROM t WHERE id = 50;
+    ALTER TABLE t ALTER id SET NOT NULL; ALTER TABLE t ADD s STRUCT(a INT); ALTER TABLE t ADD s.b TEXT;
+    ALTER TABLE t RENAME s.a TO c; ALTER TABLE t ALTER id SET DEFAULT 5; ALTER TABLE t SET PARTITIONED BY (id);
+    ALTER TABLE t SET PARTITIONED BY (bucket(4, id)); ALTER TABLE t SET SORTED BY (id);
+    ALTER TABLE t SET SORTED BY (id DESC); COMMENT ON TABLE t IS E'a\n# b'; COMMENT ON TABLE t IS E'a\n# c';
+    COMMENT ON COLUMN t.id IS 'a'; CREATE SCHEMA "# s"; CREATE VIEW v AS SELECT 1;
+    CREATE OR REPLACE VIEW v (a) AS SELECT 1; CREATE MACRO m(a) AS a; CREATE OR REPLACE MACRO m(a := 1) AS a;
+    ALTER TABLE t RESET SORTED BY; CREATE TABLE u (a INT, b INT); CREATE OR REPLACE TABLE u (b INT, a INT)"""
+
+
+def test_the_text_and_a_difference(lake):
+    text = lake.golden()
+    assert text == "main: schema\n\nmain.t: table (id)\nmain.t: 100 rows\nmain.t: column id int64\n"
+    Path("g").write_text(f"# a remark\n{text}", encoding="utf-8-sig", newline="\r\n")
+    load = lake.branch("load")
+    load.duckdb().sql("INSERT INTO t VALUES (1)")
+    lake.check_golden("g")
+    load.check_golden("g", at=1)
+    with pytest.raises(varvelake.GoldenMismatch) as mismatch:
+        load.check_golden("g")
+    assert str(mismatch.value) == "--- g\n+++ the lake\n- main.t: 100 rows\n+ main.t: 101 rows\n"
+
+
+def test_every_change_shows(lake):
+    for change in CHANGES.split(";"):
+        Path("g").write_text(lake.golden())
+        lake.duckdb().sql(change)
+        with pytest.raises(varvelake.GoldenMismatch):
+            lake.check_golden("g")
+
+
+def test_maintenance_changes_no_text(lake):
+    lake.run("tag", "create", "first")
+    first = lake.golden()
+    lake.duckdb().sql("INSERT INTO t FROM range(50); INSERT INTO t VALUES (1); DELETE FROM t WHERE id = 7")
+    last = lake.golden()
+    assert "149 rows" in last
+    lake.run("maintenance", "apply")
+    assert (lake.ref("first").golden(), lake.golden()) == (first, last)
+    with pytest.raises(varvelake.Refused, match="row count"):
+        lake.golden(at=1)

@@ -1,0 +1,125 @@
+"""Branch blocks, errors, and texts that must stay texts."""
+
+import pickle
+import subprocess
+from urllib.parse import quote
+
+import duckdb
+import pytest
+import varvelake
+
+ODD = "-it's \"é\"; a=b %41 $x"
+
+
+def count(lake):
+    return len(lake.duckdb().sql("FROM t").fetchall())
+
+
+def insert(lake):
+    lake.duckdb().sql("INSERT INTO t VALUES (-1)")
+
+
+def test_an_exception_keeps_the_branch(lake):
+    with pytest.raises(KeyError), lake.branch("load") as load:
+        insert(load)
+        raise KeyError
+    with lake.ref("load") as kept:
+        assert count(kept) == 101
+    assert count(lake) == 100
+    with pytest.raises(varvelake.AlreadyExists):
+        lake.branch("load")
+    with lake.branch("load", replace=True) as load:
+        insert(load)
+        load.discard()
+    assert (count(lake), lake.run("branch", "list")) == (100, [])
+
+
+def test_a_block_merges_strictly_unless_told_otherwise(lake):
+    with pytest.raises(varvelake.Conflict) as conflict, lake.branch("a") as a, lake.branch("b", strict=False) as b:
+        for one in a, b, lake:
+            insert(one)
+    assert list(pickle.loads(pickle.dumps(conflict.value)).objects) == ["main.t"]
+    assert count(lake) == 102
+    lake.merge("a", strict=False)
+    assert count(lake) == 103
+
+
+def test_an_open_transaction_prevents_the_merge(lake):
+    with pytest.raises(varvelake.Refused, match="uncommitted"), lake.branch("load") as load:
+        insert(load)
+        load.duckdb().begin()
+        insert(load)
+    assert (count(lake), count(lake.ref("load"))) == (100, 101)
+
+
+def test_a_replaced_branch_is_not_taken_for_its_successor(lake):
+    old = lake.branch("load")
+    insert(old)
+    new = lake.branch("load", replace=True)
+    new.duckdb().sql("DELETE FROM t")
+    with pytest.raises(duckdb.Error):
+        count(old)
+    for action in old.publish, old.discard, old.golden:
+        with pytest.raises(varvelake.Error):
+            action()
+    assert (count(lake), count(new)) == (100, 0)
+
+
+def test_a_branch_is_restored_by_itself(lake):
+    insert(lake)
+    load = lake.branch("load")
+    load.restore("t", to=1)
+    assert (count(lake), count(load)) == (101, 100)
+
+
+def test_a_closed_connection_is_replaced_while_the_lake_is_open(lake):
+    lake.duckdb().close()
+    assert count(lake) == 100
+    lake.close()
+    with pytest.raises(varvelake.Error, match="closed"):
+        lake.duckdb()
+
+
+def test_errors_are_typed(lake, tmp_path):
+    with pytest.raises(varvelake.NotFound):
+        varvelake.open("typo.varve")
+    assert list(tmp_path.glob("typo*")) == []
+    with pytest.raises(varvelake.NotFound):
+        lake.restore("--all", to=0)
+    with pytest.raises(varvelake.InvalidArgument):
+        lake.branch(ODD)
+    with pytest.raises(varvelake.InvalidArgument):
+        varvelake.connect("http://127.0.0.1")
+    with pytest.raises(duckdb.Error, match="DATA_PATH"):
+        varvelake.open("lake.varve", data_path="other")
+
+
+def test_names_and_paths_stay_text(tmp_path):
+    name = '"' + ODD.replace('"', '""') + '"'
+    with varvelake.open(tmp_path / ODD, tmp_path / f"{ODD} data") as lake:
+        lake.duckdb().sql(f"CREATE TABLE {name} AS FROM range(50); DROP TABLE {name}")
+        lake.restore(ODD, to=1)
+        assert len(lake.attach(duckdb.connect(), ODD).execute(f"FROM {name}.main.{name}").fetchall()) == 50
+    assert len(list((tmp_path / f"{ODD} data").rglob("*.parquet"))) == 1
+
+
+def test_a_server_with_passwords(lake):
+    lake.close()
+    password = ODD.replace("é", "\\")
+    subprocess.run(["varve", "user", "add", "ana", "--role=writer", "--catalog=lake.varve"], input=password, text=True,
+                   check=True)
+    with subprocess.Popen(["varve", "serve", "--catalog=lake.varve", "--listen=127.0.0.1:0"], stdout=subprocess.PIPE,
+                          text=True) as server:
+        try:
+            address = server.stdout.readline().split()[-1]
+            with varvelake.connect(f"postgresql://ana:{quote(password)}@{address}/lake") as remote:
+                with remote.branch("load") as load:
+                    insert(load)
+                assert count(remote) == 101
+                assert "%41" not in remote.conninfo
+            with pytest.raises(varvelake.Error, match="password"):
+                varvelake.connect(f"postgresql://ana:wrong@{address}")
+            with pytest.raises(varvelake.Unavailable):
+                varvelake.open("lake.varve")
+        finally:
+            server.kill()

@@ -1,0 +1,76 @@
+"""The server of open lives as long as its users, and no longer."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+import varvelake
+
+USER = "import varvelake; varvelake.open('lake.varve', 'data'); print('open', flush=True); input()"
+
+
+def servers():
+    """The process ids of those that serve lake.varve."""
+    found = []
+    for file in Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):
+            if f"\0serve\0--catalog={Path.cwd()}/lake.varve\0".encode() in file.read_bytes():
+                found.append(int(file.parent.name))
+    return found
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+
+
+def test_processes_share_one_server_until_the_last_is_killed(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    users = [subprocess.Popen([sys.executable, "-c", USER], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+             for _ in range(3)]
+    assert [user.stdout.readline() for user in users] == [b"open\n"] * 3
+    [server] = servers()
+    for user in users:
+        varvelake.open("lake.varve").close()
+        assert servers() == [server]
+        user.kill()
+        user.communicate()
+    wait_until(lambda: not servers())
+
+
+def test_the_last_close_waits_for_the_server(lake):
+    assert servers()
+    lake.close()
+    assert not servers()
+
+
+def test_a_killed_server_is_restarted(lake):
+    [server] = servers()
+    os.kill(server, signal.SIGKILL)
+    wait_until(lambda: set(servers()) - {server})
+    varvelake.open("lake.varve").close()  # returns once it is ready
+    assert "main.t: 100 rows" in lake.golden()
+
+
+def test_it_is_private(lake):
+    [server] = servers()
+    assert f"pid={server}," in subprocess.check_output(["ss", "--unix", "-lp"], text=True)
+    assert f"pid={server}," not in subprocess.check_output(["ss", "--tcp", "-lp"], text=True)
+    assert Path("lake.varve").stat().st_mode & 0o077 == 0
+
+
+def test_flags_are_never_ignored(lake):
+    with pytest.raises(varvelake.Refused, match="--maintain"):
+        varvelake.open("lake.varve", maintain=True)
+    lake.close()
+    with pytest.raises(varvelake.InvalidArgument, match="--maintian"):
+        varvelake.open("lake.varve", maintian=True)
+    with varvelake.open("lake.varve", maintain=True), varvelake.open("lake.varve"):
+        assert "--maintain" in Path(f"/proc/{servers()[0]}/cmdline").read_text()
