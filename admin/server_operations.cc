@@ -144,17 +144,19 @@ absl::Status WaitForOtherSchemas(SharedCatalogSet* replication) {
 
 absl::StatusOr<Report> RunWaitFor(const Call& call, const Context& context, Catalog* /*catalog*/) {
   VARVE_ASSIGN_OR_RETURN(SharedCatalogSet* const replication, ReplicationOf(context));
-  const std::string schema = call.Has("schema") ? call.Text("schema") : context.metadata_schema;
+  const bool is_for_all = !call.Has("schema") && !call.Has("snapshot") && !call.Has("csn");
+  std::string schema = is_for_all ? std::string(kPublicSchema) : context.metadata_schema;
+  if (call.Has("schema")) schema = call.Text("schema");
   const SharedCatalog::Awaited awaited = {.snapshot = call.Number("snapshot").value_or(0),
                                           .csn = call.Number("csn").value_or(0)};
   const bool is_on_ref = [&] {  // holds no catalog, which the wait may have to open anew
     const std::shared_ptr<Catalog> lake = context.open_lake().value_or(nullptr);
     return lake != nullptr && lake->main() != nullptr;
   }();
-  VARVE_RETURN_IF_ERROR(is_on_ref ? WaitForRef(context, schema, awaited)
-                                  : replication->WaitFor(schema, awaited, kLongestWaitForSnapshot));
-  if (!call.Has("schema") && !call.Has("snapshot") && !call.Has("csn"))
-    VARVE_RETURN_IF_ERROR(WaitForOtherSchemas(replication));
+  VARVE_RETURN_IF_ERROR(
+      is_on_ref ? WaitForRef(context, is_for_all ? context.metadata_schema : schema, awaited)
+                : replication->WaitFor(schema, awaited, kLongestWaitForSnapshot));
+  if (is_for_all) VARVE_RETURN_IF_ERROR(WaitForOtherSchemas(replication));
   return Report{.rows = {{schema}}};
 }
 

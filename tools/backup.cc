@@ -78,6 +78,10 @@ absl::StatusOr<ExitCode> ListSchemasToClient() {
   return kExitOk;
 }
 
+bool NamesSlot() {
+  return !gflags::GetCommandLineFlagInfoOrDie("slot").is_default;
+}
+
 // Each schema is held and then copied, one after the other. No commit spans two of them.
 class Backup {
  public:
@@ -110,8 +114,7 @@ class Backup {
 
   absl::Status FromCatalog() {
     // The positions of one log mean nothing in another.
-    is_of_one_ =
-        !FLAGS_metadata_schema.empty() || !gflags::GetCommandLineFlagInfoOrDie("slot").is_default;
+    is_of_one_ = NamesSlot();
     if (is_of_one_) {
       VARVE_RETURN_IF_ERROR(SelectLake(
           FLAGS_metadata_schema.empty() ? std::nullopt : std::optional(FLAGS_metadata_schema)));
@@ -130,13 +133,9 @@ class Backup {
     const absl::StatusOr<PostgresResult> path = server_->Query("SHOW search_path");
     VARVE_RETURN_IF_ERROR(AsOfServer(path.status()));
     Source first;
-    if (!FLAGS_metadata_schema.empty()) {
-      first.schema.name = FLAGS_metadata_schema;
-    } else {
-      if (!path->text(0, 0).starts_with("\"$user\",")) first.schema.name = current->text(0, 0);
-      names_schema_ = first.schema.name == kPublicSchema;
-      if (names_schema_) VARVE_RETURN_IF_ERROR(ListSchemasOfServer());
-    }
+    if (!path->text(0, 0).starts_with("\"$user\",")) first.schema.name = current->text(0, 0);
+    names_schema_ = first.schema.name == kPublicSchema;
+    if (names_schema_) VARVE_RETURN_IF_ERROR(ListSchemasOfServer());
     return Add(first, directory_);
   }
 
@@ -279,6 +278,10 @@ absl::StatusOr<ExitCode> CreateBackup(const std::string& directory) {
   if (secure_getenv(kServedVariable) != nullptr) {
     if (!FLAGS_metadata_schema.empty()) VARVE_RETURN_IF_ERROR(SelectLake(FLAGS_metadata_schema));
     return directory == kSchemasDirectory ? ListSchemasToClient() : SendToClient();
+  }
+  // Alone, it would be restored as public, where its clients do not look for it.
+  if (!FLAGS_metadata_schema.empty() && !NamesSlot()) {
+    return UsageError("a backup holds all metadata schemas; --metadata-schema is for --slot");
   }
   if (IsStoreUrl(directory)) {
     return UsageError(StrCat("a checkpoint is a directory; 'varve checkpoint restore DIR --to=",

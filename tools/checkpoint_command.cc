@@ -199,7 +199,7 @@ Command CheckpointCommand() {
       .summary = "create, verify or restore a backup of the catalog",
       .details =
           "'create' takes a consistent online backup at DIR, using hard links where possible.\n"
-          "It holds all metadata schemas of the database, unless --metadata-schema names one.\n"
+          "It holds all metadata schemas of the database, except with --slot.\n"
           "With --server, an admin downloads it to DIR on this machine.\n"
           "The lake's data files are not included; --hold keeps them from being deleted.\n"
           "'verify' checks the backup's checksums and invariants, and looks for its data files.\n"

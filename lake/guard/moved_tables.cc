@@ -1,5 +1,6 @@
 #include "lake/guard/moved_tables.h"
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
@@ -28,11 +29,15 @@ absl::StatusOr<bool> MovesTableAway(const CommitView& commit, int64_t table) {
 absl::Status CheckMoveKeepsPins(const CommitView& commit, int64_t table) {
   for (const auto& entry : *commit.transaction().base().state()->pins) {
     const Pin& pin = entry.second;
-    if (pin.expires.has_value()) continue;  // a lease keeps files, and so does a move
+    if (IsExpired(pin, absl::Now())) continue;
     VARVE_ASSIGN_OR_RETURN(const bool shows_file,
                            commit.AnyRow(CommitView::Side::kBefore, kDataFile, {table},
                                          VersionSet::kBoth, [&](const VisitedRow& file) {
-                                           return IsVisible(file.begin(), file.end(), pin.snapshot);
+                                           // A lease holds the later snapshots too.
+                                           return pin.expires.has_value()
+                                                      ? file.end() > pin.snapshot
+                                                      : IsVisible(file.begin(), file.end(),
+                                                                  pin.snapshot);
                                          }));
     if (shows_file) {
       return InvalidCommit(kErasedRowRule,

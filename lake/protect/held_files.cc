@@ -194,7 +194,9 @@ absl::Status AddPathsThatUrlsChange(const ReadView& view, const TableDirectories
     }
   };
   for (const ScheduledPath& one : *kept) add(directories.FromScheduled(one.path, one.is_relative));
-  VARVE_RETURN_IF_ERROR(ForEachKnownFile(view, add));
+  // Not those of the deletion queue: ducklakepy's clean-up asks the same, and would spare them.
+  VARVE_RETURN_IF_ERROR(ForEachNamedFile(
+      view, directories, [&](std::string_view path, NamedBy /*by*/) { add(path); }));
   for (const std::string& path : paths) kept->push_back({.path = path});
   return status;
 }

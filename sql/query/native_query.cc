@@ -213,6 +213,7 @@ class Planner {
       InferParameter(*value.param_ref, type);
     } else if (value.node_case == PG_QUERY__NODE__NODE_LIST) {
       for (const PgQuery__Node* item : ListOf(value.list->n_items, value.list->items)) {
+        InferFromCast(*item);
         if (item->node_case == PG_QUERY__NODE__NODE_PARAM_REF) {
           InferParameter(*item->param_ref, type);
         }

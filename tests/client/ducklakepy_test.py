@@ -46,5 +46,7 @@ class DucklakepyTest(unittest.TestCase):
         self.run_in("lake", "lake.delete_orphaned_files(older_than=datetime.timedelta(0), exclusive=True)")
         self.assertEqual(self.server.files(), files)
         self.server.varve("merge", "load", "--strict")
+        self.run_in("lake", "lake.cleanup_old_files(older_than=datetime.timedelta(0), exclusive=True)")
+        self.assertTrue(files - self.server.files())
         self.assertEqual(self.run_in("lake", "result = rows()"), rows(35, 300))
         self.server.varve("verify", "--read-files")

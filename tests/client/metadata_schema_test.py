@@ -143,7 +143,9 @@ class MetadataSchemaTest(unittest.TestCase):
 
     def test_a_backups_hold_prevents_the_drop_of_its_schema(self):
         self.start("ducklake")
-        self.server.varve("checkpoint", "create", self.server.folder / "backup", "--hold=1h")
+        create = ("checkpoint", "create", self.server.folder / "backup", "--hold=1h")
+        self.assertRaisesRegex(CommandError, "holds all", self.server.varve, *create, "--metadata-schema=ducklake")
+        self.server.varve(*create)
         with self.assertRaisesRegex(psycopg2.Error, "a backup has the hold"):
             self.server.sql("DROP SCHEMA ducklake CASCADE")
         self.server.varve("verify", "--read-files")

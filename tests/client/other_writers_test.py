@@ -70,9 +70,10 @@ class OtherWritersTest(unittest.TestCase):
         files = self.server.files()
         self.server.varve("branch", "create", "b")
         self.assertRaisesRegex(psycopg2.Error, "is erased", self.commit, MOVE, "dropped_table:1", "lake@b")
-        self.server.varve("pin", "audit")
-        self.assertRaisesRegex(psycopg2.Error, "pinned snapshot", self.commit, MOVE, "dropped_table:1")
-        self.server.varve("unpin", "audit")
+        for flags in [], ["--for=1h", "--at=0"]:
+            self.server.varve("pin", "audit", *flags)
+            self.assertRaisesRegex(psycopg2.Error, "pinned snapshot", self.commit, MOVE, "dropped_table:1")
+            self.server.varve("unpin", "audit")
         self.commit(MOVE, "dropped_table:1")
         self.server.varve("retract", "3")
         self.assertEqual(self.server.attach().sql("SELECT count(range + 1) FROM t"), [(50,)])

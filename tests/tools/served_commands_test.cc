@@ -159,6 +159,7 @@ TEST_F(ServedCommands, HaveNoFlagsThatNameFiles) {
                                           "lakes",  // refused, as --catalog is
                                           "check",  // likewise
                                           "changes-retention",
+                                          "metadata-schema",
                                           "clean-read",
                                           "columns",
                                           "compact",

@@ -140,7 +140,7 @@ HttpResponse RestCatalog::Route(const HttpRequest& request) const {
 
 HttpResponse RestCatalog::AnswerIn(const std::string& warehouse, const HttpRequest& request,
                                    std::optional<std::span<const std::string>> path) const {
-  const size_t ref = std::min(warehouse.find('@'), warehouse.size());
+  const size_t ref = std::min(warehouse.rfind('@'), warehouse.size());
   const size_t schema = std::min(warehouse.find('/'), ref);
   const std::string database = warehouse.substr(0, schema) + warehouse.substr(ref);
   absl::StatusOr<LoginRequest> login = Authenticate(&service_, request, database);

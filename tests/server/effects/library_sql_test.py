@@ -48,12 +48,13 @@ class LibrarySqlTest(ComparedTest):
             self.same(f"PREPARE p AS SELECT * FROM t o, LATERAL (SELECT {inner} LIMIT $1::int OFFSET $2) s"
                       " ORDER BY 1, 2, 3 | EXECUTE p(1, 0) | EXECUTE p(2, 1) | EXECUTE p(0, 0) | EXECUTE p(NULL, NULL)")
 
-    def test_a_cast_gives_the_parameter_of_a_limit_its_type(self):
+    def test_a_cast_gives_a_parameter_its_type(self):
         self.same("CREATE TABLE t (a int)")
         with psycopg.connect(self.varve, dbname=self.database) as connection:
-            connection.pgconn.prepare(b"p", b"SELECT a FROM t LIMIT $1::integer OFFSET $2")
+            connection.pgconn.prepare(b"p", b"SELECT a FROM t WHERE a IN ($3::int8, $4) LIMIT $1::integer OFFSET $2")
             described = connection.pgconn.describe_prepared(b"p")
-        self.assertEqual([psycopg.postgres.types[described.param_type(i)].name for i in (0, 1)], ["int4", "int8"])
+        self.assertEqual([psycopg.postgres.types[described.param_type(i)].name for i in range(3)],
+                         ["int4", "int8", "int8"])
 
     def test_an_early_lake_is_migrated_in_steps(self):
         self.same("""CREATE TABLE ducklake_schema_versions (begin_snapshot bigint, schema_version bigint)
