@@ -37,10 +37,14 @@ class Address:
         parameters = {name: unquote(value) for name, value in given.items() if value is not None}
         return Address(parameters, metadata_schema, parameters.pop("password", None))
 
+    def is_of_ref(self) -> bool:
+        return self.parameters["dbname"].partition("@")[2] not in ("", "main")
+
     def of_ref(self, name: str, ref_id: int) -> Address:
         """With its id, a ref that has been replaced gives an error, not the rows of its successor."""
         database = f"{self.parameters['dbname'].partition('@')[0]}@{name}~{ref_id}"
-        return dataclasses.replace(self, parameters=self.parameters | {"dbname": database})
+        marked = f"{uuid.uuid4().hex[:12]} {self.parameters.get('application_name', 'varvelake')}"
+        return dataclasses.replace(self, parameters=self.parameters | {"dbname": database, "application_name": marked})
 
     def conninfo(self) -> str:
         return " ".join(name + "='" + value.replace("\\", "\\\\").replace("'", "\\'") + "'"

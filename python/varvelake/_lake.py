@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import fcntl
 import json
 import os
 import subprocess
@@ -12,11 +11,12 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _program
 from ._address import Address
-from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, NotFound, Refused
-from ._local_server import LocalServer, create, is_missing, open_log
+from ._connections import close_connection, is_in_transaction, is_open, new_connection
+from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, InvalidArgument, NotFound, Refused
+from ._local_server import LocalServer, create, is_missing, turn_to_open
 
-if TYPE_CHECKING:  # the command varve and pytest import this module, and should not wait for DuckDB
-    from duckdb import DuckDBPyConnection  # type: ignore[import]
+if TYPE_CHECKING:
+    from ._connections import DuckDBPyConnection
 
 PathName = str | os.PathLike[str]
 Rows = list[dict[str, Any]]
@@ -56,7 +56,7 @@ class Lake:
         for child in list(self._children):
             child.close()
         if self._connection is not None:
-            self._connection.close()
+            close_connection(self._connection)
         if self._server is not None:
             self._server.close()
 
@@ -67,7 +67,7 @@ class Lake:
 
     def duckdb(self) -> DuckDBPyConnection:
         """A connection whose default database is this lake, named `lake`. It is the same one until it is closed."""
-        return self._connection if self._is_connected() else self._connect()
+        return self._connection if is_open(self._connection) else self._connect()
 
     def attach(self, connection: DuckDBPyConnection, name: str = "lake") -> DuckDBPyConnection:
         """Attaches this lake to a connection of yours, and returns that."""
@@ -77,6 +77,8 @@ class Lake:
 
     def branch(self, name: str, *, strict: bool = True, replace: bool = False, lifetime: str | None = None) -> Branch:
         """Creates a branch. As a `with` block, it is merged into main on success and kept on an error."""
+        if self._address.is_of_ref():
+            raise Refused("branch from main: the merge of a nested branch would publish its parent's changes too")
         self._call("branch", ["create", name], replace=replace, for_=lifetime)
         return Branch(self._address_of(name), self, name, strict)
 
@@ -130,36 +132,19 @@ class Lake:
         options = dict(server=self.conninfo, metadata_schema=self._address.metadata_schema, **flags)
         return _program.run(command, arguments, options, self._address.password)
 
-    def _is_connected(self) -> bool:
-        import duckdb
-
-        if self._connection is None:
-            return False
-        try:
-            self._connection.extract_statements("")  # leaves a pending result and a transaction alone
-        except duckdb.ConnectionException:
-            return False
-        return True
-
     def _connect(self, data_path: str | None = None) -> DuckDBPyConnection:
-        import duckdb
-
         self._check_open()
-        connection = duckdb.connect()
-        connection.execute(self._address.attach_statements("lake", data_path) + "; USE lake")
-        self._connection = connection
-        return connection
+        self._connection = new_connection(self._address.attach_statements("lake", data_path))
+        return self._connection
 
     def _is_in_transaction(self) -> bool:
-        """DuckDB tells that only by refusing to begin another."""
-        import duckdb
-
-        try:
-            if self._is_connected():
-                self.duckdb().begin().rollback()
-        except duckdb.TransactionException:
+        """Through any connection that this object has attached, or a cursor of one."""
+        if is_open(self._connection) and is_in_transaction(self._connection):
             return True
-        return False
+        query = ("SELECT pid FROM pg_stat_activity WHERE application_name = current_setting('application_name')"
+                 " AND pid <> pg_backend_pid() AND state <> 'idle'")
+        options = {"server": self.conninfo, "format": "json", "c": query}
+        return bool(_program.run("sql", [], options, self._address.password).stdout)
 
 
 class Branch(Lake):
@@ -181,7 +166,8 @@ class Branch(Lake):
     def publish(self) -> Rows:
         """Merges it into main now, and closes it."""
         if self._is_in_transaction():
-            raise Refused(f"branch {self.name!r} was not merged: its connection has an uncommitted transaction")
+            raise Refused(f"branch {self.name!r} was not merged: a connection has an uncommitted transaction "
+                          "or an unread result")
         report = self.merge(self.name, strict=self._strict)
         self._is_gone = True
         self.close()
@@ -199,6 +185,8 @@ def absolute(data_path: PathName | None) -> str | None:
     if data_path is None:
         return None
     path = os.fspath(data_path)
+    if not path or "\\" in path:
+        raise InvalidArgument("data_path must not be empty, or have a backslash, which DuckDB takes for a separator")
     return os.path.join(path if "://" in path else Path(path).expanduser().resolve(), "")
 
 
@@ -219,15 +207,15 @@ def open(path: PathName, data_path: PathName | None = None, *, metadata_schema: 
          **server_flags: object) -> Lake:
     """Starts or joins the private server of a catalog directory. `server_flags` are those of varve serve."""
     catalog = Path(path).expanduser().resolve()
+    data_path = absolute(data_path)
     if data_path is None and is_missing(catalog):
         raise NotFound(f"there is no lake at {catalog}; pass data_path to create one")
     catalog.parent.mkdir(parents=True, exist_ok=True)
-    with open_log(catalog) as turn:
-        fcntl.flock(turn, fcntl.LOCK_EX)  # two clients cannot create one lake at the same time
+    with turn_to_open(catalog):
         if is_missing(catalog):
             create(catalog)
         server = LocalServer(catalog, _program.flags_of(server_flags))
-        return attached(Lake(Address(server.parameters, metadata_schema), server), absolute(data_path))
+        return attached(Lake(Address(server.parameters, metadata_schema), server), data_path)
 
 
 def connect(url: str, data_path: PathName | None = None, *, metadata_schema: str | None = None) -> Lake:

@@ -2,6 +2,7 @@
 
 import contextlib
 import errno
+import fcntl
 import json
 import os
 import pwd
@@ -9,6 +10,7 @@ import socket
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, BinaryIO
 
@@ -69,6 +71,17 @@ def create(catalog: Path) -> None:
 
 def open_log(catalog: Path) -> BinaryIO:
     return open(f"{catalog}.log", "a+b", opener=lambda path, mode: os.open(path, mode, 0o600))
+
+
+@contextlib.contextmanager
+def turn_to_open(catalog: Path) -> Iterator[None]:
+    """Two clients cannot create one lake at the same time."""
+    with open_log(catalog) as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        try:
+            yield
+        finally:
+            fcntl.flock(file, fcntl.LOCK_UN)  # a child that another thread has forked keeps the file open
 
 
 def join(address: str, catalog: Path, flags: list[str]) -> tuple[int, dict[str, Any]]:

@@ -1,13 +1,11 @@
 """Fixtures that give each test its own branch. pytest finds them when varvelake is installed."""
 
-import contextlib
 import uuid
 from collections.abc import Callable, Iterator
 
 import pytest  # type: ignore[import]
 
-from ._errors import NotFound
-from ._lake import Branch, Lake, PathName, connect, open
+from ._lake import Lake, PathName, connect, open
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -30,17 +28,17 @@ def varve_lake(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFac
 
 
 @pytest.fixture  # type: ignore[misc]
-def varve_branch(varve_lake: Lake) -> Iterator[Branch]:
+def varve_branch(varve_lake: Lake) -> Iterator[Lake]:
     """A branch that is dropped after the test, or after a day if the test run is killed."""
-    branch = varve_lake.branch(f"test/{uuid.uuid4().hex}", lifetime="1d")
-    yield branch
-    branch.close()
-    with contextlib.suppress(NotFound):  # the test has merged or dropped it
-        varve_lake.run("branch", "drop", branch.name)
+    name = f"test/{uuid.uuid4().hex}"
+    varve_lake.run("branch", "create", name, for_="1d")
+    with varve_lake.ref(name) as branch:  # which, unlike a Branch, no test can publish by accident
+        yield branch
+    varve_lake.run("branch", "drop", name)
 
 
 @pytest.fixture  # type: ignore[misc]
-def varve_golden(varve_branch: Branch, request: pytest.FixtureRequest) -> Callable[[PathName], None]:
+def varve_golden(varve_branch: Lake, request: pytest.FixtureRequest) -> Callable[[PathName], None]:
     """Checks the test's branch against a file, whose path is relative to the test's folder."""
     def check(name: PathName) -> None:
         file = request.path.parent / name

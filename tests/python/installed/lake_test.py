@@ -52,6 +52,27 @@ def test_an_open_transaction_prevents_the_merge(lake):
     assert (count(lake), count(lake.ref("load"))) == (100, 101)
 
 
+@pytest.mark.parametrize("connect", [lambda load: load.duckdb().cursor(), lambda load: load.attach(duckdb.connect())])
+def test_so_does_that_of_another_connection(lake, connect):
+    with pytest.raises(varvelake.Refused, match="uncommitted"), lake.branch("load") as load:
+        insert(load)
+        other = connect(load)
+        other.execute("BEGIN; INSERT INTO lake.t VALUES (4)")
+    assert count(lake) == 100
+
+
+def test_a_cursor_writes_to_the_lake_and_a_half_read_result_prevents_no_merge(lake):
+    with lake.branch("load") as load:
+        load.duckdb().cursor().execute("CREATE OR REPLACE TABLE t AS FROM range(300000)")
+        assert load.duckdb().execute("FROM t").fetchone() == (0,)
+    assert count(lake) == 300000
+
+
+def test_branches_do_not_nest(lake):
+    with pytest.raises(varvelake.Refused, match="nested"):
+        lake.branch("outer").branch("inner")
+
+
 def test_a_replaced_branch_is_not_taken_for_its_successor(lake):
     old = lake.branch("load")
     insert(old)

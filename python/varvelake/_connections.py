@@ -1,0 +1,51 @@
+"""DuckDB's connections. It is imported late, so that the command varve and pytest do not wait for it."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import tempfile
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from duckdb import DuckDBPyConnection as DuckDBPyConnection  # type: ignore[import]
+
+
+def new_connection(attach_as_lake: str) -> DuckDBPyConnection:
+    """Cursors start in the database that has the name of the first one. In memory, their tables would be lost."""
+    import duckdb
+
+    with tempfile.TemporaryDirectory() as folder:
+        connection = duckdb.connect(os.path.join(folder, "lake.db"),
+                                    config={"temp_directory": f".{os.path.basename(folder)}"})
+        connection.execute("ATTACH ':memory:' AS memory; USE memory; DETACH lake")
+    return connection.execute(f"{attach_as_lake}; USE lake")
+
+
+def is_open(connection: DuckDBPyConnection | None) -> bool:
+    import duckdb
+
+    with contextlib.suppress(duckdb.ConnectionException):
+        if connection is not None:
+            connection.extract_statements("")  # leaves a pending result and a transaction alone
+            return True
+    return False
+
+
+def is_in_transaction(connection: DuckDBPyConnection) -> bool:
+    """DuckDB tells that only by refusing to begin another. This ends a pending result."""
+    import duckdb
+
+    try:
+        connection.begin().rollback()
+    except duckdb.TransactionException:
+        return True
+    return False
+
+
+def close_connection(connection: DuckDBPyConnection) -> None:
+    import duckdb
+
+    with contextlib.suppress(duckdb.ConnectionException):
+        connection.interrupt()  # after Ctrl-C, its threads go on with the query
+    connection.close()
