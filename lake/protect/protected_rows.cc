@@ -19,6 +19,7 @@
 #include "catalog/upkeep/deferred_work.h"
 #include "catalog/upkeep/excise.h"
 #include "lake/definitions.h"
+#include "lake/files/listed_files.h"
 #include "lake/files/other_lakes.h"
 #include "lake/protect/bucket_rows.h"
 #include "lake/protect/file_rules.h"
@@ -63,6 +64,20 @@ QueueReader ReaderOfQueue(const RelationSchema& queue, const ScanOptions& option
                                                          : QueueReader::kOther;
 }
 
+absl::StatusOr<std::vector<std::string>> ListedPaths(
+    const RowTransaction& rows, const Predicate& predicate,
+    const absl::flat_hash_set<std::string>& hidden) {
+  std::vector<std::string> paths;
+  ScanOptions options{.predicate = predicate};
+  options.with_handles = true;
+  VARVE_RETURN_IF_ERROR(ForEachRow(rows, rows.directory()->FindById(kFilesScheduledForDeletion),
+                                   {"path"}, options, [&](const RowReader& row) {
+                                     if (!hidden.contains(row.handle()))
+                                       paths.emplace_back(row.Text(0));
+                                   }));
+  return paths;
+}
+
 // DuckDB's listing of a folder drops a doubled slash, so no file would match its row.
 absl::Status CheckDataPathIsListedAsSpelt(const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
@@ -95,8 +110,7 @@ bool ReadsOnlyFiles(const RelationSchema& relation, const ScanOptions& options) 
   const bool reads_id =
       ReadsColumn(relation, options, relation.id == kDataFile ? "data_file_id" : "delete_file_id");
   return options.columns.has_value() && options.columns->size() == (reads_id ? 4 : 3) &&
-         options.predicate.terms().empty() && ReadsColumn(relation, options, "table_id") &&
-         ReadsColumn(relation, options, "path");
+         ReadsColumn(relation, options, "table_id") && ReadsColumn(relation, options, "path");
 }
 
 bool HasRowPerSnapshot(const RelationSchema& relation) {
@@ -206,8 +220,15 @@ absl::Status ProtectedRows::NoteScan(const RelationSchema& relation,
     knowledge_->read_at = rows_.base().csn();
     knowledge_->has_written_there = false;  // it may have read the settings for another reason
   }
-  if (!is_duckdb_ && relation.id == kDataFile)
-    has_listed_data_files_ = ReadsOnlyFiles(relation, options);
+  if (!is_duckdb_ && relation.id == kDataFile) {
+    const bool lists =
+        ReadsOnlyFiles(relation, options) && ReadsColumn(relation, options, "path_is_relative");
+    has_listed_data_files_ = lists && options.predicate.terms().empty();
+    // So ducklakepy makes sure that no row names the file which this transaction is to delete.
+    if (lists && catalog_.main() == nullptr && !BeginCleanUp()) {
+      return absl::AbortedError("transaction conflict: scheduled files have returned to the lake");
+    }
+  }
   return expiry_.NoteScan(relation, options);
 }
 
@@ -294,6 +315,10 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
   VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders));
   if (reader == QueueReader::kCleanUp && !options.with_handles &&
       ReadsColumn(queue, options, "path_is_relative")) {
+    if (!is_duckdb_ && !ReadsColumn(queue, options, "schedule_start")) {
+      VARVE_ASSIGN_OR_RETURN(const auto listed, ListedPaths(rows_, options.predicate, held));
+      catalog_.listener<ListedFiles>().Add(listed);
+    }
     VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> former, FormerDataPaths());
     if (!former.empty()) return QueueWithFullPaths(rows_, held);
   }
@@ -339,10 +364,10 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfKeepers(
   }
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths, FindPathsToKeep(relation->id));
   VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(rows_.base().state()));
-  if (resolves_paths && has_listed_data_files_ && relation->id == kDeleteFile &&
-      ReadsOnlyFiles(*relation, options)) {
+  if (resolves_paths && relation->id == kDeleteFile && ReadsOnlyFiles(*relation, options)) {
     VARVE_RETURN_IF_ERROR(AddFilesOfServer(rows_.base(), &paths));
-    VARVE_RETURN_IF_ERROR(AddPathsThatUrlsChange(rows_.base(), directories, &paths));
+    if (has_listed_data_files_)
+      VARVE_RETURN_IF_ERROR(AddPathsThatUrlsChange(rows_.base(), directories, &paths));
   }
   if (is_duckdb_ && WithoutFileScheme(directories.data_path()) != directories.data_path()) {
     if (relation->id != kDeleteFile) return KeeperRows(relation, {{.is_relative = true}});

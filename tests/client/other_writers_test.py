@@ -106,6 +106,20 @@ class OtherWritersTest(unittest.TestCase):
             DROP TABLE t; {CLEAN_UP}""")
         self.assertEqual((self.server.files(), self.server.files("other")), (files, set()))
 
+    def test_no_file_returns_while_a_client_may_be_deleting_it(self):
+        self.duck.sql("""CREATE TABLE t AS FROM range(50); INSERT INTO t FROM range(50);
+            CALL ducklake_merge_adjacent_files('lake')""")
+        with contextlib.closing(psycopg2.connect(self.server.conninfo())) as fenced:
+            fenced.cursor().execute("SELECT table_id, path, path_is_relative FROM ducklake_data_file"
+                                    " WHERE path LIKE '%' || 'a.parquet' ESCAPE '/'")
+            self.assertRaisesRegex(CommandError, "may be deleting", self.server.varve, "retract", "3")
+            fenced.rollback()
+        listing = "SELECT data_file_id, path, path_is_relative FROM ducklake_files_scheduled_for_deletion"
+        self.assertEqual(self.server.sql(f"{listing} WHERE schedule_start < '2020-01-01'"), [])
+        self.server.varve("retract", "3")
+        self.assertEqual(len(self.server.sql(listing)), 1)
+        self.assertRaisesRegex(CommandError, "may be deleting", self.server.varve, "retract", "4")
+
     def test_a_new_table_gets_its_row_of_schema_versions(self):
         self.commit("""INSERT INTO ducklake_table VALUES (1, gen_random_uuid(), 1, NULL, 0, 't', 't/', true);
             INSERT INTO ducklake_column (column_id, begin_snapshot, table_id, column_order, column_name, column_type,

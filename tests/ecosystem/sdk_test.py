@@ -82,6 +82,12 @@ class SdkTest(unittest.TestCase):
         self.sdk(move)
         self.assertCountEqual(self.duck("SELECT id FROM t", "archive"), [(i,) for i in range(40, 100)])
 
+    def test_a_file_that_a_clean_up_has_listed_does_not_return(self):
+        self.duck("""INSERT INTO t (id) FROM range(50); INSERT INTO t (id) FROM range(50);
+            CALL ducklake_merge_adjacent_files('l'); CALL l.set_option('delete_older_than', '0 seconds')""")
+        self.assertEqual(self.sdk("result = len(connect().cleanup_old_files(dry_run=True))"), 2)
+        self.assertRaisesRegex(Exception, "may be deleting it", self.server.varve, "retract", "4")
+
     def test_concurrent_appends_are_there_if_they_were_acknowledged(self):
         committed = self.sdk("""
             import concurrent.futures, contextlib
