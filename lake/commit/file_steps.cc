@@ -24,6 +24,7 @@
 #include "lake/files/ownership.h"
 #include "lake/guard/invariants.h"
 #include "lake/guard/moved_tables.h"
+#include "relations/id_columns.h"
 #include "tiers/path_time.h"
 
 namespace varve {
@@ -116,6 +117,9 @@ absl::StatusOr<bool> HasFileWithId(const RowTransaction& rows, int64_t table, in
   return false;
 }
 
+// Among the ids that a retraction leaves in the queue: the other lake keeps the table.
+constexpr int64_t kFirstMovedFileId = kFirstDiscardedFileId + (int64_t{1} << 60);
+
 // The files of a moved table stay in the data path, where they must never become orphans.
 absl::Status HoldMovedFiles(const TableDirectories& directories, std::map<int64_t, RowPath>* erased,
                             RowTransaction* rows) {
@@ -130,7 +134,12 @@ absl::Status HoldMovedFiles(const TableDirectories& directories, std::map<int64_
       erased->emplace(id, std::move(file));
       continue;
     }
-    Row row = ScheduledRow(*queue, id, directories.ToScheduled(*path));
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_moved_before,
+        CommitView(rows).AnyRow(CommitView::Side::kBefore, queue->id, {kFirstMovedFileId | id},
+                                VersionSet::kLive, [](const VisitedRow&) { return true; }));
+    if (has_moved_before) continue;
+    Row row = ScheduledRow(*queue, kFirstMovedFileId | id, directories.ToScheduled(*path));
     row.Set(*queue->columns.Find("schedule_start"), Datum::Int64(kScheduledNever));
     VARVE_RETURN_IF_ERROR(rows->Insert(queue, row.values()));
   }
@@ -142,8 +151,7 @@ absl::Status RestartGracePeriods(RowTransaction* rows) {
   const RelationRef queue = rows->directory()->FindById(kFilesScheduledForDeletion);
   std::vector<std::pair<std::string, Row>> written;
   VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachWritten(queue->id, [&](const VisitedRow& row) {
-    if (row.Int("schedule_start") != kScheduledNever)
-      written.emplace_back(row.version().handle, Row(row.values()));
+    written.emplace_back(row.version().handle, Row(row.values()));
     return absl::OkStatus();
   }));
   for (auto& [handle, row] : written) {

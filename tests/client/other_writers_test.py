@@ -85,6 +85,16 @@ class OtherWritersTest(unittest.TestCase):
         self.assertIn("has moved", self.server.varve("why"))
         self.server.varve("verify")
 
+    def test_a_retracted_move_leaves_the_other_lake_its_files(self):
+        self.duck.sql("CREATE TABLE t AS FROM range(50); INSERT INTO t FROM range(50)")
+        files = self.server.files()
+        self.commit(MOVE, "dropped_table:1")
+        self.server.varve("retract", "3")
+        self.server.varve("verify", "--read-files")
+        self.server.attach().sql(f"CALL ducklake_merge_adjacent_files('lake'); {CLEAN_UP}")
+        self.assertLess(files, self.server.files())
+        self.server.varve("verify", "--read-files")
+
     def test_a_moved_table_that_is_restored_from_a_tag_does_not_get_its_files_back(self):
         self.duck.sql("CREATE TABLE t AS FROM range(100)")
         files = self.server.files()
