@@ -65,7 +65,12 @@ absl::Status SelectLake(const std::optional<std::string>& schema) {
   if (secure_getenv(kServedVariable) == nullptr &&
       (IsStoreUrl(*place) || !SchemasIn(*place).empty())) {
     const absl::StatusOr<std::shared_ptr<Catalog>> of_public = OpenLatestAt(*place);
-    if (!of_public.ok()) return schema.has_value() ? of_public.status() : absl::OkStatus();
+    if (!of_public.ok()) {
+      // A store might answer the command's own request, which would then be about public.
+      const bool may_recover =
+          !IsStoreUrl(*place) || HasSlot() || absl::IsDataLoss(of_public.status());
+      return may_recover && !schema.has_value() ? absl::OkStatus() : of_public.status();
+    }
     VARVE_ASSIGN_OR_RETURN(others, OtherSchemasAt(**of_public, *place));
   }
   const absl::StatusOr<std::string> name =

@@ -23,7 +23,7 @@ inline constexpr CommandFlag kSchemaFlag = {
 std::optional<std::string> TakeSchemaFlag(CommandLine* line);
 
 // Makes --catalog the directory or URL of that schema's catalog. Usage error: there is no such
-// schema, or several lakes. What keeps a catalog from opening is left for the command to report.
+// schema, or several lakes. A damaged catalog is left for the command to report or repair.
 absl::Status SelectLake(const std::optional<std::string>& schema);
 
 }  // namespace varve
