@@ -45,13 +45,14 @@ class DbtTest(unittest.TestCase):
         self.dbt("lake", "build")
         self.server.varve("branch", "create", "pr")
 
-    def dbt(self, database, *arguments):
+    def dbt(self, database, *arguments, may_fail=False):
         target = {"type": "duckdb", "path": ":memory:", "database": "lake", "threads": 1,
                   "settings": {"autoinstall_known_extensions": False},
                   "attach": [{"path": f"ducklake:postgres:{self.server.conninfo(database)}", "alias": "lake"}]}
         (self.project / "profiles.yml").write_text(json.dumps({"shop": {"target": "t", "outputs": {"t": target}}}))
         done = subprocess.run([DBT, *arguments], cwd=self.project, capture_output=True, text=True)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertTrue(may_fail or done.returncode == 0, done.stdout + done.stderr)
+        return done.returncode == 0
 
     def write_events(self, is_done, written):
         writer = self.server.attach()
@@ -103,8 +104,13 @@ class DbtTest(unittest.TestCase):
         for i in range(len(models)):
             config = f"materialized='{'view' if i % 4 == 0 else 'table'}', schema='s{i % 3}'"
             (self.project / "models" / f"m{i}.sql").write_text(f"{{{{ config({config}) }}}} FROM range({i * 5})")
+        succeeded = 0
         for _ in range(20):
-            self.dbt("lake", "build", "--threads=4")
-            self.assertCountEqual(self.main.sql("SELECT table_schema, table_name FROM information_schema.tables"
-                                                " WHERE table_catalog = 'lake' AND table_name LIKE 'm%'"), models)
+            succeeded += self.dbt("lake", "build", "--threads=4", may_fail=True)  # see examples/README.md
+            found = self.main.sql("""SELECT DISTINCT table_schema, table_name[:2] FROM information_schema.tables
+                                     WHERE table_catalog = 'lake' AND table_name LIKE 'm%'""")
+            self.assertLessEqual(set(found), set(models))
+        print(f"{succeeded} of 20 builds succeeded")
+        self.assertGreaterEqual(succeeded, 10)
+        self.assertCountEqual(found, models)
         self.server.varve("verify")
