@@ -97,13 +97,8 @@ struct InOrderOfNames {
 
 struct RelationDirectory::Contents {
   RelationRef FindDynamic(RelationId id) const {
-    RelationRef found;
-    by_id.VisitFrom([&](const RelationSchema& relation) { return relation.id < id; },
-                    [&](const RelationRef& first) {
-                      if (first->id == id) found = first;
-                      return false;
-                    });
-    return found;
+    RelationRef first = by_id.LowerBound([&](const RelationSchema& one) { return one.id < id; });
+    return first != nullptr && first->id == id ? std::move(first) : nullptr;
   }
 
   void RemoveDynamic(RelationId id) {
@@ -177,13 +172,9 @@ RelationRef RelationDirectory::FindById(RelationId id) const {
 RelationRef RelationDirectory::FindByName(std::string_view full_name) const {
   RelationRef found = contents_->builtins->FindByName(full_name);
   if (found != nullptr) return found;
-  contents_->by_name.VisitFrom(
-      [&](const RelationSchema& relation) { return IsNameBefore(relation.name, full_name); },
-      [&](const RelationRef& first) {
-        if (EqualsIgnoreCase(first->name, full_name)) found = first;
-        return false;
-      });
-  return found;
+  found = contents_->by_name.LowerBound(
+      [&](const RelationSchema& relation) { return IsNameBefore(relation.name, full_name); });
+  return found != nullptr && EqualsIgnoreCase(found->name, full_name) ? std::move(found) : nullptr;
 }
 
 std::vector<RelationRef> RelationDirectory::FindByPrefix(std::string_view prefix) const {

@@ -35,6 +35,20 @@ class RelationTree {
     root_ = Join(before, after);
   }
 
+  // The first relation that is not `is_before`; null: there is none.
+  template <typename IsBefore>
+  RelationRef LowerBound(const IsBefore& is_before) const {
+    const Node* first = nullptr;
+    for (const Node* node = root_.get(); node != nullptr;) {
+      if (is_before(*node->relation)) {
+        node = node->right.get();
+      } else {
+        first = std::exchange(node, node->left.get());
+      }
+    }
+    return first == nullptr ? nullptr : first->relation;
+  }
+
   // Calls `visit` in order, from the first relation that is not `is_before`, until it says false.
   template <typename IsBefore, typename Visitor>
   void VisitFrom(const IsBefore& is_before, const Visitor& visit) const {

@@ -8,6 +8,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
+#include "base/debug_assert.h"
 #include "base/status.h"
 #include "catalog/change_feed.h"
 #include "catalog/read_view.h"
@@ -72,7 +73,7 @@ class EffectCollector {
       : previous_(static_cast<int64_t>(previous)), data_files_(data_files) {}
 
   void Add(const RowImage& row) {
-    assert(ShowsEffects(row.relation));
+    VARVE_DEBUG_ASSERT(ShowsEffects(row.relation));
     if (row.relation.dynamic) {
       AddInlined(row);
     } else if (row.relation.id == kDataFile) {
