@@ -17,6 +17,7 @@
 #include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
 #include "lake/files/lake_storage.h"
+#include "lake/files/other_lakes.h"
 #include "lake/files/ownership.h"
 #include "maintenance/policy.h"
 
@@ -140,6 +141,7 @@ class KeeperCensus {
     VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(main_, view_));
     std::vector<FileHolder> holders = FindHolders(main_, *view_.state(), now_);
     if (ownership.holder.has_value()) holders.push_back(*ownership.holder);
+    VARVE_ASSIGN_OR_RETURN(holders.emplace_back(), HolderOfOtherLakes(main_, view_));
     holders.push_back({.description = "the grace period",
                        .release = StrCat("ends after ", absl::FormatDuration(policy.grace_period),
                                          "; shorten it with delete_older_than"),

@@ -14,6 +14,7 @@
 #include "catalog/upkeep/deletion_queue.h"
 #include "catalog/upkeep/recovery_period.h"
 #include "lake/files/lake_storage.h"
+#include "lake/files/other_lakes.h"
 #include "lake/files/ownership.h"
 #include "maintenance/file_deletion.h"
 
@@ -101,6 +102,7 @@ class CopyCensus {
         holders.push_back(HolderOfPin(name, pin));
     }
     if (ownership.holder.has_value()) holders.push_back(*ownership.holder);
+    VARVE_ASSIGN_OR_RETURN(holders.emplace_back(), HolderOfOtherLakes(main_, view_));
     std::vector<QueuedFile> unexplained = queue;
     const auto add = [&](std::string place, std::string until, const auto& is_kept) {
       AddIfAny(std::move(place), std::ranges::count_if(queue, is_kept), std::move(until));

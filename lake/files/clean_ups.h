@@ -6,12 +6,20 @@
 // Thread-safety: any thread. Ownership: of main's catalog (Catalog::listener).
 #pragma once
 
+#include <cassert>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <span>
+#include <string>
+#include <string_view>
 
+#include "absl/time/time.h"
 #include "base/mutex.h"
+#include "base/steady_time.h"
 #include "catalog/commit_listener.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "mvcc/visibility.h"
 
 namespace varve {
@@ -44,11 +52,30 @@ class CleanUps : public CommitListener {
     return true;
   }
 
+  // For files that a client deletes after its transaction, as ducklake-sdk does. Nothing tells when
+  // it is done, so they may not return for an hour. Requires: the caller holds a token.
+  void NoteListed(std::span<const std::string> paths) {
+    const absl::Time now = SteadyNow();
+    const MutexLock lock(&mutex_);
+    assert(token_.use_count() > 1);
+    std::erase_if(listed_until_, [&](const auto& entry) { return entry.second < now; });
+    for (const std::string& path : paths)
+      listed_until_[std::string(FileNameOf(path))] = now + absl::Hours(1);
+  }
+
+  bool IsListed(std::string_view path) const {
+    const MutexLock lock(&mutex_);
+    const auto found = listed_until_.find(FileNameOf(path));
+    return found != listed_until_.end() && SteadyNow() <= found->second;
+  }
+
  private:
   mutable Mutex mutex_;
   const Token token_ ABSL_GUARDED_BY(mutex_) = std::make_shared<char>();
   uint64_t begun_ ABSL_GUARDED_BY(mutex_) = 0;
   Csn last_revival_ ABSL_GUARDED_BY(mutex_) = 0;
+  // By file name.
+  std::map<std::string, absl::Time, std::less<>> listed_until_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace varve

@@ -8,7 +8,6 @@
 #include "base/strings.h"
 #include "catalog/upkeep/file_holders.h"
 #include "lake/files/clean_ups.h"
-#include "lake/files/listed_files.h"
 #include "objects/object_store.h"
 
 namespace varve {
@@ -87,8 +86,7 @@ absl::Status FileGate::Admit(const Catalog& catalog, const ReadView& view,
   if (!needs_fence || generation.has_value()) {
     VARVE_RETURN_IF_ERROR(Check(catalog, view, files));
     for (const ReturningFile& file : files) {
-      if (file.record == ReturningFile::Record::kQueued &&
-          catalog.listener<ListedFiles>().Contains(file.path)) {
+      if (file.record == ReturningFile::Record::kQueued && clean_ups.IsListed(file.path)) {
         return absl::FailedPreconditionError(StrCat("a client's clean-up has listed the file ",
                                                     file.path,
                                                     " in the last hour, and may be deleting it"));

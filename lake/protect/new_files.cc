@@ -2,13 +2,18 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <string_view>
+#include <system_error>
+#include <utility>
 #include <vector>
 
+#include "base/file_url.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/upkeep/named_files.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/owner_record.h"
 #include "objects/data_bucket.h"
@@ -72,6 +77,56 @@ absl::StatusOr<bool> HasSnapshotColumn(const std::string& path, int64_t size) {
   return tail.find("_ducklake_internal_snapshot_id") != std::string::npos;
 }
 
+absl::StatusOr<std::string> FullPathOf(const CommitView& commit, const VisitedRow& file) {
+  VARVE_ASSIGN_OR_RETURN(const auto data_path, DataPathOfView(commit.transaction().base()));
+  VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file.Key(0)));
+  return PathOfRow(folder, file);
+}
+
+absl::Status CheckHasNoForeignSnapshots(const CommitView& commit, const VisitedRow& deletes) {
+  if (!deletes.Value("partial_max").is_null()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::string path, FullPathOf(commit, deletes));
+  const absl::StatusOr<bool> is_dated = HasSnapshotColumn(path, deletes.Int("file_size_bytes"));
+  if (absl::IsUnavailable(is_dated.status())) return is_dated.status();
+  if (!is_dated.value_or(false)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat("the delete file ", path,
+             " has the snapshot ids of another lake, so deleted rows could return; first call "
+             "ducklake_rewrite_data_files there with delete_threshold => 0"));
+}
+
+// A missing file proves nothing, because the client may see other disks. One that is found with
+// another folder in its path does.
+absl::Status CheckPathLacksNoFolder(const CommitView& commit, const VisitedRow& file) {
+  VARVE_ASSIGN_OR_RETURN(const std::string url, FullPathOf(commit, file));
+  const std::string path(WithoutFileScheme(url));
+  FileProbe probe;
+  if (!path.starts_with('/') || probe.Exists(path).value_or(true)) return absl::OkStatus();
+  for (size_t slash = 0; slash != std::string::npos; slash = path.find('/', slash + 1)) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(path.substr(0, slash + 1), error), end;
+         !error && entry != end; entry.increment(error)) {
+      if (!probe.Exists(entry->path().string() + path.substr(slash)).value_or(false)) continue;
+      return absl::FailedPreconditionError(
+          StrCat("this client has left a folder out of ", path,
+                 "; change the source's data path to a file:// URL with 'varve relocate'"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ForEachFileOfNewTables(const CommitView& commit, RelationId files,
+                                    CommitView::Visitor visit) {
+  return commit.ForEachWritten(files, [&](const VisitedRow& file) -> absl::Status {
+    if (!file.is_live()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_older_table,
+        commit.AnyRow(CommitView::Side::kBefore, kTable, {file.Key(0)}, VersionSet::kLive,
+                      [](const VisitedRow& /*table*/) { return true; }));
+    return has_older_table ? absl::OkStatus() : visit(file);
+  });
+}
+
 }  // namespace
 
 absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
@@ -112,26 +167,17 @@ absl::Status CheckNewFilesAreNotAboveDataPath(const RowTransaction& rows) {
                                               data_path, " with 'varve relocate'"));
 }
 
-absl::Status CheckCopiedDeleteFiles(const RowTransaction& rows) {
+absl::Status CheckFilesOfNewTables(const RowTransaction& rows) {
   const CommitView commit(&rows);
-  if (!commit.Changes(kTable) || !commit.Changes(kDeleteFile)) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(rows.base()));
-  return commit.ForEachWritten(kDeleteFile, [&](const VisitedRow& file) -> absl::Status {
-    VARVE_ASSIGN_OR_RETURN(
-        const bool has_older_table,
-        commit.AnyRow(CommitView::Side::kBefore, kTable, {file.Key(0)}, VersionSet::kLive,
-                      [](const VisitedRow& /*table*/) { return true; }));
-    if (has_older_table || !file.is_live() || !file.Value("partial_max").is_null())
-      return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file.Key(0)));
-    const std::string path = PathOfRow(folder, file);
-    const absl::StatusOr<bool> is_dated = HasSnapshotColumn(path, file.Int("file_size_bytes"));
-    if (absl::IsUnavailable(is_dated.status())) return is_dated.status();
-    if (!is_dated.value_or(false)) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        StrCat("the delete file ", path,
-               " has the snapshot ids of another lake, so deleted rows could return; first call "
-               "ducklake_rewrite_data_files there with delete_threshold => 0"));
+  if (!commit.Changes(kTable)) return absl::OkStatus();
+  int64_t checked_table = -1;  // one file of each tells
+  VARVE_RETURN_IF_ERROR(ForEachFileOfNewTables(commit, kDataFile, [&](const VisitedRow& file) {
+    const bool is_first =
+        IsClientFile(file.Text("path")) && std::exchange(checked_table, file.Key(0)) != file.Key(0);
+    return is_first ? CheckPathLacksNoFolder(commit, file) : absl::OkStatus();
+  }));
+  return ForEachFileOfNewTables(commit, kDeleteFile, [&](const VisitedRow& file) {
+    return CheckHasNoForeignSnapshots(commit, file);
   });
 }
 

@@ -20,8 +20,9 @@ absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
 // ducklake-sdk leaves out the last folder of a data path that is not a URL.
 absl::Status CheckNewFilesAreNotAboveDataPath(const RowTransaction& rows);
 
-// A table that comes from another lake must bring no delete file with that lake's snapshot ids:
-// DuckDB would show the deleted rows until this lake has as many snapshots.
-absl::Status CheckCopiedDeleteFiles(const RowTransaction& rows);
+// A table that comes from another lake must bring no path that lacks such a folder, and no delete
+// file with that lake's snapshot ids: DuckDB would show the deleted rows until this lake has as
+// many snapshots.
+absl::Status CheckFilesOfNewTables(const RowTransaction& rows);
 
 }  // namespace varve

@@ -19,7 +19,6 @@
 #include "catalog/upkeep/deferred_work.h"
 #include "catalog/upkeep/excise.h"
 #include "lake/definitions.h"
-#include "lake/files/listed_files.h"
 #include "lake/files/other_lakes.h"
 #include "lake/protect/bucket_rows.h"
 #include "lake/protect/file_rules.h"
@@ -202,7 +201,7 @@ absl::Status ProtectedRows::CheckNewFiles() {
   const CommitView commit(&rows_);
   if (!is_duckdb_ && commit.adds_one_snapshot()) {
     VARVE_RETURN_IF_ERROR(CheckNewFilesAreNotAboveDataPath(rows_));
-    VARVE_RETURN_IF_ERROR(CheckCopiedDeleteFiles(rows_));
+    VARVE_RETURN_IF_ERROR(CheckFilesOfNewTables(rows_));
   }
   if (knowledge_ == nullptr || knowledge_->has_written_there ||
       !(commit.Changes(kDataFile) || commit.Changes(kDeleteFile))) {
@@ -317,7 +316,7 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
       ReadsColumn(queue, options, "path_is_relative")) {
     if (!is_duckdb_ && !ReadsColumn(queue, options, "schedule_start")) {
       VARVE_ASSIGN_OR_RETURN(const auto listed, ListedPaths(rows_, options.predicate, held));
-      catalog_.listener<ListedFiles>().Add(listed);
+      catalog_.listener<CleanUps>().NoteListed(listed);
     }
     VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> former, FormerDataPaths());
     if (!former.empty()) return QueueWithFullPaths(rows_, held);

@@ -65,6 +65,8 @@ class RecipesTest(unittest.TestCase):
     @in_namespace
     def test_dlt_loses_no_row_after_a_failed_audit(self):
         self.start("dlt", "loader", ", METADATA_SCHEMA 'ducklake'")
+        self.run_tool("env", "METADATA_SCHEMA=typo", "../publish.sh", "true", failure="typo")
+        self.environment["METADATA_SCHEMA"] = "ducklake"
         self.check_loads(python_of("loaders"), "load.py", "orders.csv", self.server.data_path(), audit="audit failed")
 
     @in_namespace

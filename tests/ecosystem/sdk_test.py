@@ -72,6 +72,18 @@ class SdkTest(unittest.TestCase):
         self.sdk(write)
         self.assertEqual(self.duck("SELECT sum(id)::INT FROM t", "plain"), [(2450,)])
 
+    def test_a_table_moves_only_from_a_data_path_that_is_a_url(self):
+        self.server.attach("plain").sql("CREATE TABLE m AS SELECT range AS id FROM range(50)")
+        move = "lake = connect('plain'); lake.move_tables([lake.table('m')], connect())"
+        with self.assertRaisesRegex(Exception, "left a folder out"):
+            self.sdk(move)
+        self.server.varve("relocate", f"file://{self.server.data_path('plain')}/", lake="plain")
+        self.sdk(move)
+        self.assertEqual(self.duck("SELECT sum(id)::INT FROM m"), [(1225,)])
+        self.duck("DROP TABLE m; CALL ducklake_expire_snapshots('l', older_than => now())")
+        self.assertEqual(self.server.sql("SELECT held_by FROM varve.held_files"),
+                         [("the lake in whose data path it lies",)])
+
     def test_a_table_moves_only_without_dated_deletes(self):
         self.duck("INSERT INTO t (id) FROM range(100); DELETE FROM t WHERE id < 20; DELETE FROM t WHERE id < 40")
         self.sdk("create('archive')")

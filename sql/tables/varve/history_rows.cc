@@ -9,6 +9,7 @@
 #include "catalog/change_feed.h"
 #include "catalog/committers.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "lake/files/other_lakes.h"
 #include "lake/files/ownership.h"
 #include "lake/inspect/listing.h"
 #include "refs/open_refs.h"
@@ -124,6 +125,8 @@ absl::Status HeldFileRows(const VarveContext& context, RowWriter* rows) {
   VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership,
                          ReadOwnershipIfSeen(*context.catalog, context.view));
   if (ownership.binds_clients) holders.push_back(*ownership.holder);
+  VARVE_ASSIGN_OR_RETURN(holders.emplace_back(),
+                         HolderOfOtherLakes(*context.catalog, context.view));
   VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,
                          ReadQueueWithHolds(context.view, holders));
   for (const QueuedFile& file : queue) {
