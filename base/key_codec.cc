@@ -1,5 +1,6 @@
 #include "base/key_codec.h"
 
+#include <bit>
 #include "base/coding.h"
 #include "base/float_order.h"
 
@@ -23,12 +24,10 @@ constexpr char kEscapedZero = '\x01';
 constexpr char kEscapedOne = '\x02';
 
 int SignificantBytes(uint128_t magnitude) {
-  int n = 0;
-  while (magnitude != 0) {
-    magnitude >>= 8;
-    ++n;
-  }
-  return n;
+  const auto high = static_cast<uint64_t>(magnitude >> 64);
+  const int zeros =
+      high != 0 ? std::countl_zero(high) : 64 + std::countl_zero(static_cast<uint64_t>(magnitude));
+  return kMaxIntBytes - zeros / 8;
 }
 
 // 256^n - 1, the largest magnitude that n bytes hold.

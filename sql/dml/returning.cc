@@ -4,6 +4,7 @@
 
 #include "base/status.h"
 #include "sql/query/query_planner.h"
+#include "sql/query/row_streams.h"
 #include "sql/syntax/nodes.h"
 
 namespace varve::sql {
@@ -14,24 +15,6 @@ using NodeList = std::span<PgQuery__Node* const>;
 
 // The name of a column that stands behind those of a joined table: "end of u".
 constexpr std::string_view kEndOf = "end of ";
-
-// Batches that were made before.
-class StoredBatches : public BatchReader {
- public:
-  explicit StoredBatches(std::vector<ColumnBatch> batches) : batches_(std::move(batches)) {}
-  absl::StatusOr<bool> Next(ColumnBatch* batch) override {
-    if (next_ == batches_.size()) {
-      batch->Clear();
-      return false;
-    }
-    *batch = std::move(batches_[next_++]);
-    return true;
-  }
-
- private:
-  std::vector<ColumnBatch> batches_;
-  size_t next_ = 0;
-};
 
 // The names that an item of FROM gives to its relations.
 void FindNames(const PgQuery__Node& item, std::vector<std::string_view>* names) {
@@ -190,7 +173,7 @@ absl::Status Returning::Finish(Modification* result) {
         batch = ColumnBatch();
         return absl::OkStatus();
       }));
-  result->returned = std::make_unique<StoredBatches>(std::move(batches));
+  result->returned = ReadBatches(std::move(batches));
   return absl::OkStatus();
 }
 

@@ -111,12 +111,7 @@ class NativeQuery : public GeneralQuery {
     TableScan scan{.terms = std::move(conditions.terms), .visible_at = conditions.visible_at};
     if (IsAggregate()) return Aggregate(std::move(scan), conditions.never);
     if (conditions.never) return ReadNothing(types_);
-    if (plan_->sort.empty() && limit.has_value()) {
-      scan.limit = *limit + offset;
-    } else if (limit.has_value() && dynamic_cast<const LakeTable*>(plan_->table.get()) != nullptr) {
-      VARVE_RETURN_IF_ERROR(
-          NarrowToTimeWindow(*plan_->table, plan_->sort.front(), *limit + offset, &scan));
-    }
+    if (plan_->sort.empty() && limit.has_value()) scan.limit = *limit + offset;
     return Rows(std::move(scan), offset, limit, parameters);
   }
 
@@ -280,7 +275,15 @@ class NativeQuery : public GeneralQuery {
     }
     std::vector<PhysicalType> scanned;
     for (const size_t column : scan.columns) scanned.push_back(PhysicalOf(TypeOfColumn(column)));
-    VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows, ScanTable(scan));
+    std::unique_ptr<BatchReader> rows;
+    if (!keys.empty() && limit.has_value() &&
+        dynamic_cast<const LakeTable*>(plan_->table.get()) != nullptr) {
+      VARVE_ASSIGN_OR_RETURN(
+          rows, ScanTimeWindow(*plan_->table, plan_->sort.front(), *limit + offset, &scan));
+    }
+    if (rows == nullptr || explained_.has_value()) {
+      VARVE_ASSIGN_OR_RETURN(rows, ScanTable(scan));
+    }
     if (!keys.empty()) {
       rows = SortRows(std::move(rows), std::move(keys), std::move(scanned), wanted);
     }

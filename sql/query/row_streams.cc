@@ -41,6 +41,23 @@ class NoRows : public BatchReader {
   std::vector<PhysicalType> types_;
 };
 
+class StoredBatches : public BatchReader {
+ public:
+  explicit StoredBatches(std::vector<ColumnBatch> batches) : batches_(std::move(batches)) {}
+  absl::StatusOr<bool> Next(ColumnBatch* batch) override {
+    if (next_ == batches_.size()) {
+      batch->Clear();
+      return false;
+    }
+    *batch = std::move(batches_[next_++]);
+    return true;
+  }
+
+ private:
+  std::vector<ColumnBatch> batches_;
+  size_t next_ = 0;
+};
+
 class SortedRows : public BatchReader {
  public:
   SortedRows(std::unique_ptr<BatchReader> rows, std::vector<SortKey> keys,
@@ -157,6 +174,10 @@ std::unique_ptr<BatchReader> ReadOneRow(std::vector<PhysicalType> types, Row row
 
 std::unique_ptr<BatchReader> ReadNothing(std::vector<PhysicalType> types) {
   return std::make_unique<NoRows>(std::move(types));
+}
+
+std::unique_ptr<BatchReader> ReadBatches(std::vector<ColumnBatch> batches) {
+  return std::make_unique<StoredBatches>(std::move(batches));
 }
 
 std::unique_ptr<BatchReader> SortRows(std::unique_ptr<BatchReader> rows, std::vector<SortKey> keys,

@@ -20,6 +20,8 @@ void PassColumn(const ColumnBatch& rows, size_t from, ColumnBatch* batch, size_t
 std::unique_ptr<BatchReader> ReadOneRow(std::vector<PhysicalType> types, Row row);
 // No row of these types.
 std::unique_ptr<BatchReader> ReadNothing(std::vector<PhysicalType> types);
+// Batches that were made before.
+std::unique_ptr<BatchReader> ReadBatches(std::vector<ColumnBatch> batches);
 
 struct SortKey {
   size_t column = 0;

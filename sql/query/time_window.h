@@ -5,17 +5,19 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "sql/query/row_streams.h"
 #include "sql/tables/table.h"
 
 namespace varve::sql {
 
-// Adds that second bound if `rows` rows lie within it. The times need not ascend with the key.
-// `first`: the first sort key, with a column of the table. Requires: the table's scans are
-// repeatable.
-absl::Status NarrowToTimeWindow(const Table& table, const SortKey& first, uint64_t rows,
-                                TableScan* scan);
+// If `rows` rows lie within that second bound, adds it and returns the scan's rows; otherwise null.
+// The times need not ascend with the key. `first`: the first sort key, with a column of the table.
+// Requires: the table's scans are repeatable.
+absl::StatusOr<std::unique_ptr<BatchReader>> ScanTimeWindow(const Table& table,
+                                                            const SortKey& first, uint64_t rows,
+                                                            TableScan* scan);
 
 }  // namespace varve::sql
