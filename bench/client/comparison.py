@@ -30,8 +30,9 @@ class Catalog:
         """Of this thread and of the first DuckDB."""
         return time.thread_time() + cpu_seconds_of(self.duck.pid())
 
-    def new_duck(self) -> DuckDb:
-        return self._cleanup.enter_context(contextlib.closing(DuckDb(self._duckdb, self._conninfo, self.data_path)))
+    def new_duck(self, login: str = "") -> DuckDb:
+        duck = DuckDb(self._duckdb, f"{self._conninfo} {login}", self.data_path)
+        return self._cleanup.enter_context(contextlib.closing(duck))
 
 
 # Gets the catalog and the number of the round, and returns what must be the same on all catalogs.

@@ -1,15 +1,15 @@
 """Times a working day's statements on a lake in use. Another DuckDB commits a file before each sample."""
 
-import contextlib
 import statistics
 import time
+from collections.abc import Callable
+from functools import partial
 
 from . import live_statements
 from .comparison import Catalog, Comparison, Operation, figure
 from .live_lake import EPOCH, WRITTEN_ROWS, LiveLake, rows
 from .operations import duck
-from .released_client import ReleasedClient
-from .replay import replaying
+from .replay import ALL_REQUESTS, SCANS, replaying
 from .servers import Varve
 
 SERVE_FLAGS = ("--maintain",)
@@ -17,7 +17,8 @@ FIRST_COMMITS = 2  # after which Varve indexes the paths of the table, once afte
 ROUNDS = 7
 ROUNDS_OF_STATEMENTS = 21
 ROUNDS_OF_INSERTS = 51
-LARGE_RESULTS = ("files by a text that prunes nothing", "files in top-N order", "all files", "statistics of all tables")
+LARGE_RESULTS = ("files by a text that prunes nothing", "files in top-N order", "all files", "statistics of all tables",
+                 "query recent rows", "delete recent rows", "replace recent rows")
 # {n} is the number of the round.
 IN_DUCKDB = {
     "query recent rows": f"SELECT sum(c4) FROM lake.events WHERE {WRITTEN_ROWS}",
@@ -36,15 +37,21 @@ IN_DUCKDB = {
 }
 
 
-def _print_floor(label: str, sql: str, varve: Catalog, before: Operation) -> None:
+def _print_floor(label: str, lake: LiveLake, varve: Catalog, before: Operation) -> None:
+    def connect(login: str) -> Callable[[], object]:
+        if label not in IN_DUCKDB:
+            return partial(varve.new_client(login).query, live_statements.of_lake(lake)[label].sql)
+        sql = IN_DUCKDB[label].format(n=ROUNDS).removeprefix("BEGIN;").removesuffix("; COMMIT")
+        return partial(varve.new_duck(login).run, f"BEGIN; {sql}; ROLLBACK")
+
     assert isinstance(varve.server, Varve)
-    with replaying(varve.server.conninfo) as conninfo, contextlib.closing(ReleasedClient(conninfo)) as replayed:
-        samples: dict[ReleasedClient, list[float]] = {varve.new_client(): [], replayed: []}
-        for number in range(ROUNDS_OF_STATEMENTS):
-            for client, seconds in samples.items():
+    with replaying(varve.server.conninfo, SCANS if label in IN_DUCKDB else ALL_REQUESTS) as login:
+        samples: dict[Callable[[], object], list[float]] = {connect(""): [], connect(login): []}
+        for number in range(ROUNDS if label in IN_DUCKDB else ROUNDS_OF_STATEMENTS):
+            for ask, seconds in samples.items():
                 before(varve, number)
                 start = time.perf_counter()
-                client.query(sql)
+                ask()
                 seconds.append(time.perf_counter() - start)
     waited, floor = (statistics.median(seconds) for seconds in samples.values())
     print(f"| {label} | {figure(1000 * waited)} | {figure(1000 * floor)} | {figure(waited / floor)} |", flush=True)
@@ -82,4 +89,4 @@ def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
     # Last, since only Varve gets these commits.
     print("\n| Large results | Varve | floor | ratio |\n|---|--:|--:|--:|")
     for label in filter(run.wants, LARGE_RESULTS):
-        _print_floor(label, live_statements.of_lake(lake)[label].sql, catalogs[0], commit)
+        _print_floor(label, lake, catalogs[0], commit)
