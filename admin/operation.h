@@ -94,7 +94,7 @@ enum class Layout : uint8_t {
   kReportIfRows,       // likewise, and no header without rows in any format
   kSummary,            // lines as remarks; rows only in formats other than table
   kRows,               // rows; lines on standard error
-  kLines,              // no rows; lines on standard error
+  kLines,              // likewise, but rows only if there are any, and not as a table
   kLinesUnlessDryRun,  // kReport for a dry run, otherwise kLines
 };
 

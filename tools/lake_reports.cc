@@ -18,7 +18,7 @@ bool ShowsRows(admin::Layout layout, bool has_rows, OutputFormat format) {
     case admin::Layout::kReportIfRows: return has_rows;
     case admin::Layout::kSummary: return format != OutputFormat::kTable;
     case admin::Layout::kRows: return true;
-    default: return false;
+    default: return has_rows && format != OutputFormat::kTable;
   }
 }
 

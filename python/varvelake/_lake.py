@@ -79,12 +79,16 @@ class Lake:
         """Creates a branch. As a `with` block, it is merged into main on success and kept on an error."""
         if self._address.is_of_ref():
             raise Refused("branch from main: the merge of a nested branch would publish its parent's changes too")
-        self._call("branch", ["create", name], replace=replace, for_=lifetime)
-        return Branch(self._address_of(name), self, name, strict)
+        [created] = self.run("branch", "create", name, replace=replace, for_=lifetime)
+        return Branch(self._address.of_ref(name, created["id"]), self, name, strict)
 
     def ref(self, name: str) -> Lake:
         """An existing branch or tag. Leaving its `with` block merges nothing."""
-        return Lake(self._address_of(name), parent=self)
+        for kind in "branch", "tag":
+            for ref in self.run(kind, "list"):
+                if ref["name"] == name:
+                    return Lake(self._address.of_ref(name, ref["id"]), parent=self)
+        raise NotFound(f"there is no branch or tag {name!r}")
 
     def merge(self, name: str, *, strict: bool = True) -> Rows:
         """Publishes a branch on main, and drops it. With `strict`, a table that both have loaded is a Conflict."""
@@ -115,13 +119,6 @@ class Lake:
         done = self._call("golden", [], check=os.fspath(file), at=at)
         if done.returncode == FINDINGS:
             raise GoldenMismatch(done.stdout)
-
-    def _address_of(self, name: str) -> Address:
-        for kind in "branch", "tag":
-            for ref in self.run(kind, "list"):
-                if ref["name"] == name:
-                    return self._address.of_ref(name, ref["id"])
-        raise NotFound(f"there is no branch or tag {name!r}")
 
     def _check_open(self) -> None:
         if self._is_closed:

@@ -38,7 +38,7 @@ class LocalServer:
         if "error" in greeting:
             self.close()
             raise error_of(greeting["exit_code"], greeting["error"])
-        if not set(flags) <= set(greeting["flags"]):
+        if not all(is_in_effect(flag, greeting["flags"]) for flag in flags):
             self.close()
             raise Refused(f"the server of {catalog} is running with the options {greeting['flags']}, not {flags}; "
                           "close the lake everywhere to change them")
@@ -50,6 +50,12 @@ class LocalServer:
                 connection.settimeout(None)
                 connection.shutdown(socket.SHUT_WR)
                 connection.recv(1)
+
+
+def is_in_effect(flag: str, running: list[str]) -> bool:
+    if flag == "--maintain=false" and not any(one.partition("=")[0] == "--maintain" for one in running):
+        return True  # the default
+    return flag in running
 
 
 def is_missing(catalog: Path) -> bool:

@@ -1,7 +1,9 @@
 """Branch blocks, errors, and texts that must stay texts."""
 
 import pickle
+import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
 
 import duckdb
@@ -84,6 +86,15 @@ def test_a_replaced_branch_is_not_taken_for_its_successor(lake):
         with pytest.raises(varvelake.Error):
             action()
     assert (count(lake), count(new)) == (100, 0)
+
+
+def test_simultaneous_replacements_get_branches_of_their_own(lake):
+    def replace(_):
+        with varvelake.open("lake.varve") as own:
+            return re.search(r"load~(\d+)", own.branch("load", replace=True).conninfo)[1]
+
+    with ThreadPoolExecutor(8) as pool:
+        assert len(set(pool.map(replace, range(24)))) == 24
 
 
 def test_a_branch_is_restored_by_itself(lake):

@@ -69,6 +69,7 @@ def test_it_is_private(lake):
 def test_flags_are_never_ignored(lake):
     with pytest.raises(varvelake.Refused, match="--maintain"):
         varvelake.open("lake.varve", maintain=True)
+    varvelake.open("lake.varve", maintain=False).close()
     lake.close()
     with pytest.raises(varvelake.InvalidArgument, match="--maintian"):
         varvelake.open("lake.varve", maintian=True)
