@@ -89,6 +89,14 @@ class MetadataSchemaTest(unittest.TestCase):
         self.attach("public").sql('CREATE SCHEMA "of public"')
         self.assert_all_say("of public")
 
+    def test_the_last_at_sign_of_a_warehouse_begins_its_ref(self):
+        self.start("a", "a@b")
+        self.server.varve("branch", "create", "b", "--metadata-schema=a")
+        for warehouse, schema in (b"lake/a@b", "a"), (b"lake/a@b@main", "a@b"):
+            prefix = base64.urlsafe_b64encode(warehouse).decode().rstrip("=")
+            listed = json.load(urllib.request.urlopen(f"http://127.0.0.1:{self.iceberg}/v1/{prefix}/namespaces"))
+            self.assertCountEqual(listed["namespaces"], [["main"], [f"of {schema}"]])
+
     def assert_whole(self, database):
         for schema in self.ducks:
             self.assertEqual(self.attach(schema, database).sql("SELECT count(range + 1) FROM t"),

@@ -18,16 +18,17 @@ def debian_mirror():
 
 
 class BareSystem:
-    def __init__(self, release):
+    def __init__(self, release, *packages):
         assert os.geteuid() == 0, "debootstrap and chroot need root"
-        self.path = Path(os.environ.get("VARVE_ROOTS", ROOT / "build/roots")).resolve() / release
+        self.path = Path(os.environ.get("VARVE_ROOTS", ROOT / "build/roots")).resolve() / "+".join([release, *packages])
         if not self.path.exists():
             assert shutil.which("debootstrap"), "debootstrap is not installed: run make test-ecosystem"
             unfinished = self.path.with_suffix(".new")
             unfinished.mkdir(parents=True, exist_ok=True)
             assert not any(unfinished.iterdir()), f"an earlier run was interrupted: remove {unfinished}"
-            done = subprocess.run(["unshare", "--mount", "debootstrap", "--variant=minbase", release, unfinished,
-                                   debian_mirror()], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            options = ["--variant=minbase", *([f"--include={','.join(packages)}"] if packages else [])]
+            done = subprocess.run(["unshare", "--mount", "debootstrap", *options, release, unfinished, debian_mirror()],
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
             assert done.returncode == 0, done.stdout
             unfinished.rename(self.path)
 

@@ -8,8 +8,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from tests.client.harness import program
-from tests.client.python_tools import THIRD_PARTY
+from tests.client.harness import free_port, program
+from tests.client.python_tools import THIRD_PARTY, run_python
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -59,6 +59,19 @@ class WheelTest(unittest.TestCase):
 
     def test_the_quick_start_with_the_oldest_client(self):
         self.assertRegex(self.python("-c", python_block("README.md"), client="1.5.2"), r"\(1500,\)\n$")
+
+    def test_pyiceberg_reads_the_table_of_the_quick_start(self):
+        self.python("-c", python_block("README.md"))
+        readme = (ROOT / "README.md").read_text().replace("127.0.0.1:8181", f"127.0.0.1:{free_port()}")
+        serve = re.search(r"(?m)^varve (serve .*--iceberg=\S+)", readme)[1].split()
+        server = self.enterContext(subprocess.Popen([self.site / "varvelake/bin/varve", *serve, "--listen=none"],
+                                                    cwd=self.folder, stdout=subprocess.PIPE, text=True))
+        self.addCleanup(server.kill)
+        self.assertRegex(server.stdout.readline(), "^ready")
+        table = re.search(r"`(RestCatalog.*?)`", readme)[1]
+        ids = run_python("pyiceberg", "from pyiceberg.catalog.rest import RestCatalog",
+                         f"result = {table}.scan().to_arrow()['id'].to_pylist()")
+        self.assertCountEqual(ids, range(1500))
 
     def test_the_fixtures_of_the_manual(self):
         test = python_block("docs/python.md")
