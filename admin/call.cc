@@ -96,9 +96,9 @@ absl::StatusOr<Report> RunWithCuts(const Call& call, const Context& context,
       return absl::FailedPreconditionError(StrCat(MessageOf(report.status()), ". ", remark));
     };
     if (!context.may_write_files) {
-      return refusal("A server with --maintain or --write-delete-files would split the file");
+      return refusal("A server with --maintain or --write-delete-files would cut the file");
     }
-    if (call.is_dry_run()) return refusal("Without --dry-run, the file is split first");
+    if (call.is_dry_run()) return refusal("Without --dry-run, the file is cut first");
     context.release_turn();
     if (!hold.has_value()) hold = catalog->Current();
     if (const std::string source = SourceOfNewRef(call, context); !source.empty()) {
@@ -107,7 +107,7 @@ absl::StatusOr<Report> RunWithCuts(const Call& call, const Context& context,
     const absl::Status status =
         CutTable(catalog.get(), cut->table, cut->snapshot,
                  {.worker_program = context.worker_program, .is_cancelled = context.is_cancelled});
-    if (!status.ok()) return refusal(StrCat("The file cannot be split: ", MessageOf(status)));
+    if (!status.ok()) return refusal(StrCat("The file cannot be cut: ", MessageOf(status)));
     VARVE_ASSIGN_OR_RETURN(catalog, context.open_lake());
   }
 }

@@ -1,5 +1,5 @@
 // Restoring: making an object what it was at a snapshot again, as a new snapshot. Private to
-// lake/; docs/transactions.md says what it means for users.
+// lake/; docs/restore.md says what it means for users.
 //
 // The past is read from the transaction's own base, so that nothing that was committed since is
 // mixed in. Rows of the past come back as new versions of the same handles, beginning with the

@@ -2,7 +2,7 @@
 //
 // A transaction reads the state it began at and its own changes. Nothing is written and nobody is
 // kept waiting until Commit, which checks that no transaction committed since then did what this
-// one cannot follow (docs/transactions.md has the matrix; the first committer wins), and makes one
+// one cannot follow (docs/embedding.md has the matrix; the first committer wins), and makes one
 // snapshot of all of it, or none.
 //
 // Every operation keeps the invariants of a DuckLake catalog: names are unique among the live
@@ -381,7 +381,7 @@ class Transaction {
 
   // --- The past (restore.h) ---
 
-  // Makes the object what it was at `snapshot` again. docs/transactions.md says what that means.
+  // Makes the object what it was at `snapshot` again. docs/restore.md says what that means.
   absl::Status RestoreTable(int64_t table_id, SnapshotId snapshot);
   absl::Status RestoreView(int64_t view_id, SnapshotId snapshot);
   absl::Status RestoreMacro(int64_t macro_id, SnapshotId snapshot);

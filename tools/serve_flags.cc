@@ -313,7 +313,7 @@ std::vector<CommandFlag> ServeFlags() {
        "retract commits whose clients lost the answer and deleted their files"},
       {"maintain", "", "fold small files, expire snapshots, delete old files; =orphans: those too"},
       {"write_delete_files", "",
-       "write into the data path also to date clients' deletes, and to split files"},
+       "write into the data path also to date clients' deletes, and to cut files"},
       {"forbid_new_files", "", "keep merges and restores from adding files to the data path"},
       {"workers", "N", "folds that run at a time; default: 1"},
       {"worker_memory_mb", "N", "memory of each worker process; default: 1024"},

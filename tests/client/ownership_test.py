@@ -589,7 +589,7 @@ class HolderTest(unittest.TestCase):
         self.server.varve("maintenance", "apply")
         self.assertRegex(" ".join(why(self.server, added.name)), "^its name")
         self.assertRaisesRegex(CommandError, "depends on it", self.server.varve, "retract", 4)
-        self.assertRaisesRegex(CommandError, "would split the file", self.server.varve, "restore", "t", "--to=3",
+        self.assertRaisesRegex(CommandError, "would cut the file", self.server.varve, "restore", "t", "--to=3",
                                "--metadata-only")
         self.assertTrue(added.exists())
         self.duck.sql(CLEAN_UP)

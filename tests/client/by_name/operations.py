@@ -43,7 +43,7 @@ def create_ref(lake, is_tag=False):
     try:
         lake.varve("tag" if is_tag else "branch", "create", name, *flags)
     except CommandError as error:  # only a server that maintains splits files
-        if at is None or "would split the file" not in error.message:
+        if at is None or "would cut the file" not in error.message:
             raise
         return False
     start_ref(lake, name, source, is_tag, at)
