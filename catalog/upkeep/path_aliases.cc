@@ -67,10 +67,11 @@ const std::string& PathAliases::Resolved(std::string_view folder) {
 }
 
 std::string PathAliases::Resolve(std::string_view path) {
+  path = WithoutFileScheme(path);
   if (!path.starts_with('/')) return std::string(path);
   const size_t name = path.rfind('/') + 1;
   std::string plain = StrCat(Resolved(path.substr(0, name)), path.substr(name));
-  if (const std::string& root = Resolved(data_path_); plain.starts_with(root)) {
+  if (const std::string& root = Resolved(WithoutFileScheme(data_path_)); plain.starts_with(root)) {
     plain.replace(0, root.size(), data_path_);
   }
   return plain;
@@ -82,7 +83,7 @@ std::optional<std::string> PathAliases::Respell(std::string_view path) {
       !path.starts_with(data_path_)) {
     return StrCat(data_path_, key->substr(root->size()));
   }
-  if (!path.starts_with('/') ||
+  if (!WithoutFileScheme(path).starts_with('/') ||
       (path.starts_with(data_path_) && HasPlainSteps(path.substr(data_path_.size())))) {
     return std::nullopt;
   }

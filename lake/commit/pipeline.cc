@@ -21,6 +21,7 @@
 #include "lake/commit/inlined_schema_version.h"
 #include "lake/commit/inlined_structs.h"
 #include "lake/commit/raised_schema_version.h"
+#include "lake/commit/relative_paths.h"
 #include "lake/commit/row_id_ranges.h"
 #include "lake/commit/staged_commit.h"
 #include "lake/commit/statistics_steps.h"
@@ -243,6 +244,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "inlined-structs",
      .origins = {kClient},
      .run = [](PipelineRun& run) { return RespellInlinedStructs(run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kCorrect,
+     .name = "relative-paths",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return MakeNewPathsRelative(run.rows); },
      .needs_guard = true},
     {.stage = Stage::kCorrect,
      .name = "backdated-deletes",

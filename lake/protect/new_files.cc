@@ -89,10 +89,9 @@ absl::Status CheckHasNoForeignSnapshots(const CommitView& commit, const VisitedR
   const absl::StatusOr<bool> is_dated = HasSnapshotColumn(path, deletes.Int("file_size_bytes"));
   if (absl::IsUnavailable(is_dated.status())) return is_dated.status();
   if (!is_dated.value_or(false)) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      StrCat("the delete file ", path,
-             " has the snapshot ids of another lake, so deleted rows could return; first call "
-             "ducklake_rewrite_data_files there with delete_threshold => 0"));
+  return absl::FailedPreconditionError(StrCat("the delete file ", path,
+                                              " has the snapshot ids of another lake, so deleted "
+                                              "rows could return; copy the table with DuckDB"));
 }
 
 // A missing file proves nothing, because the client may see other disks. One that is found with

@@ -181,20 +181,40 @@ class OtherWritersTest(unittest.TestCase):
         for lake in "lake", "lake@b", "lake@v1":
             self.assertEqual(self.known_paths(lake), stored)
 
-    def test_duckdb_finds_the_orphans_below_a_file_url(self):
-        def attach(database):
-            duck = self.server.new_shell()
-            duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(database)}' AS lake"
-                     f" (DATA_PATH 'file://{folder}/'); USE lake; SET threads = 4")
-            return duck
+    def attach_url(self, database):
+        duck = self.server.new_shell()
+        duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo(database)}' AS lake"
+                 f" (DATA_PATH 'file://{self.server.data_path('url')}/'); USE lake; SET threads = 4")
+        return duck
 
+    def test_a_file_that_is_compacted_below_a_file_url_is_in_the_data_path(self):
+        main = self.attach_url("url")
+        main.sql("CREATE TABLE t AS FROM range(100); INSERT INTO t FROM range(100, 200)")
+        self.server.varve("branch", "create", "b", lake="url")
+        self.attach_url("url@b").sql("DELETE FROM t WHERE range < 20")
+        main.sql("CALL ducklake_merge_adjacent_files('lake')")
+        self.server.varve("merge", "b", lake="url")
+        self.assertCountEqual(main.sql("FROM t"), [(i,) for i in range(20, 200)])
+
+    def test_a_row_with_another_scheme_holds_a_scheduled_file(self):
+        main = self.attach_url("url")
+        main.sql("CREATE TABLE t AS FROM range(100); CREATE TABLE u AS FROM range(0)")
+        [file] = self.server.data_path("url").rglob("*.parquet")
+        main.sql(f"""CALL ducklake_add_data_files('lake', 'u', '{file}'); DROP TABLE t;
+            CALL ducklake_expire_snapshots('lake', older_than => now())""")
+        for scheme in "", "file:", "file://localhost":
+            self.server.sql(f"SET varve.guard = off; UPDATE ducklake_data_file SET path = '{scheme}{file}'", "url")
+            main.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
+            self.assertTrue(file.exists(), scheme)
+
+    def test_duckdb_finds_the_orphans_below_a_file_url(self):
         folder = self.server.data_path("url")
-        main = attach("url")
+        main = self.attach_url("url")
         main.sql(f"""CREATE TABLE t AS FROM range(100); DELETE FROM t WHERE range < 50;
             COPY (FROM range(5)) TO '{folder}/added.parquet';
             CALL ducklake_add_data_files('lake', 't', '{folder}/main/../added.parquet')""")
         self.server.varve("branch", "create", "b", lake="url")
-        branch = attach("url@b")
+        branch = self.attach_url("url@b")
         branch.sql("CREATE TABLE new AS FROM range(100)")
         main.sql("INSERT INTO t FROM range(100)")
         files = self.server.files("url")
