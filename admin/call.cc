@@ -194,6 +194,10 @@ absl::Status Authorize(const Caller& caller, const std::vector<UserEdit>& edits)
   return is_own_password ? absl::OkStatus() : Authorize(caller, Role::kAdmin, Target::kUsers);
 }
 
+std::optional<std::string> Context::IdOf(std::string_view ref) const {
+  return ref == DatabaseName::Split(database).ref ? ref_id : std::nullopt;
+}
+
 std::string SourceOfNewRef(const Call& call, const Context& context) {
   if (call.operation().FindParameter(kSource.name) == nullptr) return "";
   std::string source(DatabaseName::Split(context.database).ref);

@@ -88,7 +88,10 @@ struct Context {
   std::function<void()> release_turn = [] {};
   // The caller with its rights on LAKE@ref, which need not exist. Null: as `caller` everywhere.
   std::function<absl::StatusOr<Caller>(std::string_view ref)> caller_on;
+  std::optional<std::string> ref_id;  // of a connection to LAKE@REF~ID
 
+  // That id, if `ref` names the connection's own ref: then it means no later one of that name.
+  std::optional<std::string> IdOf(std::string_view ref) const;
   absl::StatusOr<Caller> CallerOn(std::string_view ref) const {
     return caller_on == nullptr ? caller : caller_on(ref);
   }

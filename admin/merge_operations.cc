@@ -46,10 +46,12 @@ absl::StatusOr<MergeRequest> RequestOf(const Call& call, const Context& context,
       .squash = call.Boolean(kSquash.name),
       .rows = rows,
       .strict = call.Boolean(kStrict.name),
-      .may_write = [&context](const std::string& branch) {
-        const absl::StatusOr<Caller> caller = context.CallerOn(branch);
-        return caller.ok() && caller->RoleIn(context.metadata_schema) >= Role::kWriter;
-      }};
+      .may_write =
+          [&context](const std::string& branch) {
+            const absl::StatusOr<Caller> caller = context.CallerOn(branch);
+            return caller.ok() && caller->RoleIn(context.metadata_schema) >= Role::kWriter;
+          },
+      .branch_id = context.IdOf(call.Text(kName.name))};
 }
 
 std::vector<std::string> WarningsOf(const MergeReport& merge) {

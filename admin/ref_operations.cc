@@ -29,6 +29,15 @@ std::vector<std::string> RefRow(const Ref& ref) {
           StrCat(IdOfRef(ref))};
 }
 
+absl::StatusOr<std::shared_ptr<const Ref>> FindNamedRef(const Call& call, const Context& context,
+                                                        const Catalog& main, bool is_tag) {
+  const std::string name = call.Text(kName.name);
+  auto found = FindRefOfKind(*main.LatestState(), name, is_tag);
+  VARVE_RETURN_IF_ERROR(WithoutOtherRefs(found.status(), name, context));
+  VARVE_RETURN_IF_ERROR(CheckIdOfRef(context.IdOf(name), **found));
+  return found;
+}
+
 template <bool kIsTag>
 absl::StatusOr<Report> RunCreateRef(const Call& call, const Context& context, Catalog* main) {
   RefRequest request{.name = call.Text(kName.name),
@@ -36,6 +45,7 @@ absl::StatusOr<Report> RunCreateRef(const Call& call, const Context& context, Ca
                      .lifetime = call.Duration("lifetime"),
                      .replaces = call.Boolean("replace"),
                      .source = SourceOfNewRef(call, context)};
+  request.source_id = context.IdOf(request.source);
   VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*main->LatestState()), kNoLake));
   std::shared_ptr<Catalog> source;
   if (!request.source.empty()) {
@@ -55,10 +65,7 @@ absl::StatusOr<Report> RunCreateRef(const Call& call, const Context& context, Ca
 
 template <bool kIsTag>
 absl::StatusOr<Report> RunDropRef(const Call& call, const Context& context, Catalog* main) {
-  const std::string name = call.Text(kName.name);
-  const auto found = FindRefOfKind(*main->LatestState(), name, kIsTag);
-  VARVE_RETURN_IF_ERROR(WithoutOtherRefs(found.status(), name, context));
-  const std::shared_ptr<const Ref>& ref = *found;
+  VARVE_ASSIGN_OR_RETURN(const auto ref, FindNamedRef(call, context, *main, kIsTag));
   VARVE_ASSIGN_OR_RETURN(const uint64_t files, DropRef(main, *ref));
   Report report{.rows = {RefRow(*ref)}, .conclusion = {StrCat("dropped ", ref->Label())}};
   if (files > 0) {
@@ -72,10 +79,8 @@ absl::StatusOr<Report> RunExtendRef(const Call& call, const Context& context, Ca
   if (call.Has("lifetime") == call.Boolean("forever")) {
     return absl::InvalidArgumentError("give either --for=DURATION or --forever");
   }
-  const std::string name = call.Text(kName.name);
-  const auto found = FindRefOfKind(*main->LatestState(), name, kIsTag);
-  VARVE_RETURN_IF_ERROR(WithoutOtherRefs(found.status(), name, context));
-  VARVE_ASSIGN_OR_RETURN(const auto ref, SetLifetime(main, **found, call.Duration("lifetime")));
+  VARVE_ASSIGN_OR_RETURN(const auto found, FindNamedRef(call, context, *main, kIsTag));
+  VARVE_ASSIGN_OR_RETURN(const auto ref, SetLifetime(main, *found, call.Duration("lifetime")));
   return Report{.rows = {RefRow(*ref)},
                 .conclusion = {StrCat(ref->Label(), " stays until ",
                                       ref->expires ? ExpiryOf(*ref) : "it is dropped")}};

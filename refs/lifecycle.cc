@@ -24,6 +24,7 @@
 #include "catalog/upkeep/ref_files.h"
 #include "catalog/write_notes.h"
 #include "refs/open_refs.h"
+#include "refs/ref_id.h"
 #include "refs/ref_name.h"
 #include "refs/ref_start.h"
 #include "refs/tag_files.h"
@@ -156,6 +157,7 @@ absl::StatusOr<std::shared_ptr<const CatalogState>> StateOfSource(
   VARVE_RETURN_IF_ERROR(CheckHasLake(*main));
   if (request.source.empty()) return main;
   VARVE_ASSIGN_OR_RETURN(const auto source, FindRef(*main, request.source));
+  VARVE_RETURN_IF_ERROR(CheckIdOfRef(request.source_id, *source));
   return ReadRefState(*main, *source);
 }
 
@@ -268,7 +270,14 @@ absl::StatusOr<std::shared_ptr<const Ref>> CreateRef(Catalog* main, const RefReq
   if (request.source == request.name) {
     return absl::InvalidArgumentError(StrCat("'", request.name, "' cannot start from itself"));
   }
-  return CommitNewRef(main, request, /*predecessor=*/nullptr);
+  while (true) {
+    const std::shared_ptr<const RefSet> refs = main->LatestState()->refs;
+    auto created = CommitNewRef(main, request, /*predecessor=*/nullptr);
+    // A rival may have created, replaced or merged the one that is to be replaced.
+    const bool may_have_lost =
+        absl::IsNotFound(created.status()) || absl::IsAlreadyExists(created.status());
+    if (!request.replaces || !may_have_lost || main->LatestState()->refs == refs) return created;
+  }
 }
 
 absl::StatusOr<std::shared_ptr<const Ref>> SetLifetime(Catalog* main, const Ref& ref,

@@ -28,8 +28,9 @@ struct RefRequest {
   bool is_tag = false;
   std::optional<SnapshotId> snapshot;  // unset: the latest
   std::optional<absl::Duration> lifetime;
-  bool replaces = false;  // one of the same name and kind
-  std::string source;     // the branch or tag to start from; empty: main
+  bool replaces = false;                      // one of the same name and kind
+  std::string source;                         // the branch or tag to start from; empty: main
+  std::optional<std::string> source_id = {};  // that it must have (ref_id.h)
 };
 
 // Errors: InvalidArgument (the name or the lifetime), AlreadyExists, NotFound (the source; the

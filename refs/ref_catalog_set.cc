@@ -19,9 +19,8 @@ absl::StatusOr<std::shared_ptr<const Ref>> FindSelectedRef(const CatalogState& m
                                                            std::string_view selector) {
   const std::string_view name = selector.substr(0, selector.find('~'));
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const Ref> ref, FindRef(main, name));
-  if (selector == name || IsIdOfRef(selector.substr(name.size() + 1), *ref)) return ref;
-  return absl::NotFoundError(
-      StrCat(ref->Label(), " has been replaced or updated, or never had this id"));
+  if (selector != name) VARVE_RETURN_IF_ERROR(CheckIdOfRef(selector.substr(name.size() + 1), *ref));
+  return ref;
 }
 
 class RefCatalogSet : public CatalogSet {

@@ -8,9 +8,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/strings.h"
 #include "catalog/ref_set.h"
@@ -23,6 +25,13 @@ inline int64_t IdOfRef(const Ref& ref) {
 
 inline bool IsIdOfRef(std::string_view id, const Ref& ref) {
   return id == StrCat(IdOfRef(ref)) || id == StrCat(ref.fork);
+}
+
+// NotFound if an id is given and is not that of the ref.
+inline absl::Status CheckIdOfRef(std::optional<std::string_view> id, const Ref& ref) {
+  if (!id.has_value() || IsIdOfRef(*id, ref)) return absl::OkStatus();
+  return absl::NotFoundError(
+      StrCat(ref.Label(), " has been replaced or updated, or never had this id"));
 }
 
 // `csn` is the branch's last commit.

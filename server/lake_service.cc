@@ -360,11 +360,14 @@ absl::StatusOr<admin::Context> LakeService::ContextOf(const LoginRequest& reques
                         .worker_program = options_.worker_program,
                         .may_write_files = options_.maintains || options_.may_write_files,
                         .forbids_new_files = options_.forbids_new_files,
-                        .caller_on = [this, request](std::string_view ref) {
-                          LoginRequest elsewhere = request;
-                          elsewhere.database = DatabaseName::Split(request.database).WithRef(ref);
-                          return CallerOf(elsewhere);
-                        }};
+                        .caller_on =
+                            [this, request](std::string_view ref) {
+                              LoginRequest elsewhere = request;
+                              elsewhere.database =
+                                  DatabaseName::Split(request.database).WithRef(ref);
+                              return CallerOf(elsewhere);
+                            },
+                        .ref_id = std::optional<std::string>(name.id)};
 }
 
 absl::StatusOr<LakeService::Admission> LakeService::Admit(const LoginRequest& request) {

@@ -121,6 +121,7 @@ absl::StatusOr<MergeReport> TryMerge(Catalog* main, const MergeRequest& request,
   RowTransaction rows(main,
                       commits ? RowTransaction::Base::kWritten : RowTransaction::Base::kPublished);
   VARVE_ASSIGN_OR_RETURN(MergeSides sides, ReadSidesWithTiers(*main, rows.base(), request.branch));
+  VARVE_RETURN_IF_ERROR(CheckIdOfRef(request.branch_id, *sides.ref));
   VARVE_RETURN_IF_ERROR(CheckMergeable(sides, "merge"));
   VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(std::move(sides), rows, request));
   VARVE_RETURN_IF_ERROR(CheckConditions(plan, request));
@@ -166,6 +167,7 @@ absl::StatusOr<MergeReport> FindEarlierMerge(Catalog* main, const MergeRequest& 
   const SnapshotId head = ParseNumber<SnapshotId>(detail.substr(0, split)).value_or(0);
   const std::string state =
       split == std::string::npos ? "unknown" : detail.substr(split + kStateDetail.size());
+  if (request.branch_id.has_value() && !state.starts_with(*request.branch_id + ".")) return missing;
   if (request.expected_state.value_or(state) != state) {
     return absl::FailedPreconditionError(StrCat("branch '", request.branch,
                                                 "' was merged in state ", state,
@@ -206,7 +208,10 @@ bool MergeReport::has_conflicts() const {
 }
 
 absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& request) {
+  // No later attempt may publish a branch that has replaced this one.
+  MergeRequest bound = request;
   if (const auto ref = FindRef(*main->Written().state(), request.branch); ref.ok()) {
+    bound.branch_id = request.branch_id.value_or(StrCat(IdOfRef(**ref)));
     VARVE_RETURN_IF_ERROR(CheckNoCommitIsAbandoned(*main, **ref));
     PrepareTiersOfBranch(main, request.branch);
   }
@@ -214,8 +219,8 @@ absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& reque
   const auto attempt = [&](bool commits) -> absl::Status {
     const auto ref = FindRef(*main->Written().state(), request.branch);
     const auto merge = [&]() -> absl::Status {
-      VARVE_ASSIGN_OR_RETURN(report, ref.ok() ? TryMerge(main, request, commits)
-                                              : FindEarlierMerge(main, request, ref.status()));
+      VARVE_ASSIGN_OR_RETURN(report, ref.ok() ? TryMerge(main, bound, commits)
+                                              : FindEarlierMerge(main, bound, ref.status()));
       return absl::OkStatus();
     };
     return commits && ref.ok() ? WithoutCommitsOfRef(*main, **ref, merge) : merge();
@@ -229,6 +234,7 @@ absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request) {
   request.dry_run = true;
   RowTransaction rows(main);
   VARVE_ASSIGN_OR_RETURN(MergeSides sides, ReadSidesWithTiers(*main, rows.base(), request.branch));
+  VARVE_RETURN_IF_ERROR(CheckIdOfRef(request.branch_id, *sides.ref));
   MergeReport report{.head = sides.branch.last_snapshot()};
   absl::Status status = CheckMergeable(sides, "merge");
   if (status.ok()) {

@@ -37,6 +37,7 @@ struct MergeRequest {
   std::function<bool(const std::string& branch)> may_write = [](const std::string&) {
     return true;
   };
+  std::optional<std::string> branch_id = {};  // that it must have (ref_id.h)
 };
 
 struct MergeReport {

@@ -305,6 +305,17 @@ class IdentityTest(BranchTest):
             self.assertRaisesRegex(psycopg2.Error, "attach again", old.execute, QUEUE)
         self.assertRaisesRegex(psycopg2.Error, "has been replaced", self.client.on(f"b~{number}").head)
 
+    def test_neither_do_its_operations(self):
+        (number,), = self.client.query("SELECT id FROM varve.refs")
+        with self.server.cursor(lake=f"lake@b~{number}") as old:
+            self.run_varve("branch", "create", "b", "--replace")
+            self.branch.delete([1])
+            for call in ("merge('b')", "branch_diff('b')", "branch_update('b')", "branch_drop('b')",
+                         "branch_extend('b', forever => true)", "tag_create('of-b')"):
+                self.assertRaisesRegex(psycopg2.Error, "has been replaced", old.execute, f"CALL varve.{call}")
+            self.run_varve("merge", "b")
+            self.assertRaisesRegex(psycopg2.Error, "no branch", old.execute, "CALL varve.merge('b')")
+
     def test_the_id_and_the_state_that_release_0_4_showed_are_accepted(self):
         self.branch.delete([1])
         (fork,), = self.client.query("SELECT id - (extract(epoch FROM created) * 1000000)::bigint FROM varve.refs")
