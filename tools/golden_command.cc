@@ -78,7 +78,7 @@ Command GoldenCommand() {
           .summary = "print definitions and row counts as stable text, or compare with a file",
           .details =
               "The text has no ids, paths or times, so maintenance does not change it.\n"
-              "Exit code 1: the lake differs from the file.",
+              "It covers neither values nor options. Exit code 1: the lake differs from the file.",
           .flags = {kCatalogFlag,
                     kRefFlag,
                     kServerFlag,

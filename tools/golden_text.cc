@@ -123,11 +123,29 @@ absl::Status AddDefinitions(const ReadView& view, FactsByObject* facts) {
   return absl::OkStatus();
 }
 
+// The text of a macro's default does not tell 2 from '2'.
+absl::Status AddTypesOfMacroDefaults(const ReadView& view, FactsByObject* facts) {
+  VARVE_ASSIGN_OR_RETURN(const auto index, NameIndex::Load(view));
+  std::map<int64_t, std::string> macros;
+  VARVE_RETURN_IF_ERROR(ForEachRow(
+      view, kMacro, {"macro_id", "schema_id", "macro_name"}, {}, [&](const RowReader& row) {
+        macros[row.Int(0)] = GoldenName(PathText(index->PathOf(row.Int(1))), row.Text(2));
+      }));
+  return ForEachRow(view, kMacroParameters,
+                    {"macro_id", "impl_id", "parameter_name", "default_value_type"}, {},
+                    [&](const RowReader& row) {
+                      if (row.IsNull(3) || row.Text(3) == "unknown") return;
+                      (*facts)[macros[row.Int(0)]].push_back(
+                          StrCat("default of ", GoldenWord(row.Text(2)), " in overload ",
+                                 row.Int(1), " is ", GoldenWord(row.Text(3), "_(), ")));
+                    });
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> GoldenTextOf(const ReadView& view) {
   FactsByObject facts;
-  for (const auto add : {AddOrderedLists, AddRowCounts, AddDefinitions})
+  for (const auto add : {AddOrderedLists, AddRowCounts, AddDefinitions, AddTypesOfMacroDefaults})
     VARVE_RETURN_IF_ERROR(add(view, &facts));
   std::string text;
   for (const auto& [object, lines] : facts) {

@@ -44,9 +44,7 @@ void AddFlagsOf(const admin::Operation& operation, Command* command) {
       AddFlag({parameter.flag_name(), parameter.placeholder, parameter.help}, command);
     }
   }
-  if (operation.layout != admin::Layout::kLines) {
-    AddFlag(kFormatFlag, command);
-  }
+  AddFlag(kFormatFlag, command);
 }
 
 // The operation of the command's name, or the one whose action the first argument is.

@@ -1,5 +1,6 @@
 """The exit codes of the program, as exceptions."""
 
+import re
 from collections.abc import Mapping
 
 FINDINGS = 1
@@ -42,5 +43,8 @@ class GoldenMismatch(Error, AssertionError):
 
 
 def error_of(exit_code: int, message: str) -> Error:
+    # libpq gives only the text of a refused login.
+    if missing := re.search(r'FATAL: +(database ".*" does not exist.*)', message):
+        return NotFound(missing[1])
     kinds = {2: InvalidArgument, 3: NotFound, 4: NotFound, 6: Unavailable, 9: AlreadyExists, 11: Refused}
     return kinds.get(exit_code, Error)(message.strip().removeprefix("varve: ") or f"exit code {exit_code}")

@@ -37,7 +37,10 @@ class LocalServer:
         self._descriptor, greeting = join(f"\0varvelake/{os.geteuid()}/{identity}", catalog, flags)
         if "error" in greeting:
             self.close()
-            raise error_of(greeting["exit_code"], greeting["error"])
+            error = error_of(greeting["exit_code"], greeting["error"])
+            if isinstance(error, Unavailable):
+                raise Unavailable(f"{error}\nTo use a running 'varve serve', call varvelake.connect('HOST:PORT').")
+            raise error
         if not all(is_in_effect(flag, greeting["flags"]) for flag in flags):
             self.close()
             raise Refused(f"the server of {catalog} is running with the options {greeting['flags']}, not {flags}; "

@@ -1,5 +1,6 @@
 """Fixtures that give each test its own branch. pytest finds them when varvelake is installed."""
 
+import re
 import uuid
 from collections.abc import Callable, Iterator
 
@@ -22,7 +23,7 @@ def varve_lake(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFac
         folder = tmp_path_factory.mktemp("varve")
         lake = open(folder / "lake.varve", data_path=folder / "data")
     else:
-        lake = connect(place) if "://" in place else open(place)
+        lake = connect(place) if re.match(r"\w+://|[^/]+:\d+(/|$)", place) else open(place)
     with lake:
         yield lake
 
@@ -41,9 +42,13 @@ def varve_branch(varve_lake: Lake) -> Iterator[Lake]:
 def varve_golden(varve_branch: Lake, request: pytest.FixtureRequest) -> Callable[[PathName], None]:
     """Checks the test's branch against a file, whose path is relative to the test's folder."""
     def check(name: PathName) -> None:
+        if varve_branch._is_in_transaction():
+            pytest.fail("the golden text has only committed changes: end the open transaction first")
         file = request.path.parent / name
         if request.config.getoption("varve_update_golden"):
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_text(varve_branch.golden(), encoding="utf-8")
+        elif not file.exists():
+            pytest.fail(f"there is no golden file {file}; --varve-update-golden writes it")
         varve_branch.check_golden(file)
     return check

@@ -77,7 +77,7 @@ class WheelTest(unittest.TestCase):
         test = python_block("docs/python.md")
         file = self.folder / "test_load.py"
         file.write_text(test + test.replace("test_load", "test_the_same_table_again"))
-        self.assertIn("cannot read the golden file", self.python("-m", "pytest", code=1))
+        self.assertIn("--varve-update-golden writes it", self.python("-m", "pytest", code=1))
         self.python("-m", "pytest", "--varve-update-golden")
         self.assertIn("2 passed", self.python("-m", "pytest"))
         file.write_text(test.replace("42", "42::BIGINT"))

@@ -1,8 +1,10 @@
 """Branch blocks, errors, and texts that must stay texts."""
 
+import contextlib
 import pickle
 import re
 import subprocess
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
 
@@ -83,7 +85,7 @@ def test_a_replaced_branch_is_not_taken_for_its_successor(lake):
     with pytest.raises(duckdb.Error):
         count(old)
     for action in old.publish, old.discard, old.golden:
-        with pytest.raises(varvelake.Error):
+        with pytest.raises(varvelake.NotFound):
             action()
     assert (count(lake), count(new)) == (100, 0)
 
@@ -95,6 +97,25 @@ def test_simultaneous_replacements_get_branches_of_their_own(lake):
 
     with ThreadPoolExecutor(8) as pool:
         assert len(set(pool.map(replace, range(24)))) == 24
+
+
+def test_a_block_beside_a_replacement_publishes_its_own_rows_or_fails(lake):
+    published = 0
+    with varvelake.open("lake.varve") as rival:
+        for delay in range(0, 60, 4):
+            replacement = threading.Timer(delay / 1000, lambda: rival.branch("load", replace=True))
+            with contextlib.suppress(varvelake.Error):
+                with lake.branch("load", replace=True) as load:
+                    insert(load)
+                    replacement.start()
+                published += 1
+            replacement.join()
+            assert count(lake) == 100 + published
+
+
+def test_run_pins(lake):
+    lake.run("pin", "p")
+    assert [pin["name"] for pin in lake.run("pins")] == ["p"]
 
 
 def test_a_branch_is_restored_by_itself(lake):
@@ -151,7 +172,7 @@ def test_a_server_with_passwords(lake):
                 assert "%41" not in remote.conninfo
             with pytest.raises(varvelake.Error, match="password"):
                 varvelake.connect(f"postgresql://ana:wrong@{address}")
-            with pytest.raises(varvelake.Unavailable):
+            with pytest.raises(varvelake.Unavailable, match="varvelake.connect"):
                 varvelake.open("lake.varve")
         finally:
             server.kill()
