@@ -1,12 +1,14 @@
 #include "lake/inspect/listing.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <tuple>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "base/id_set.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/inspect/snapshot_search.h"
@@ -37,6 +39,7 @@ absl::Status AddFiles(const ReadView& view, TotalsById* totals) {
   const auto spans = [&](const RowReader& row) {
     return std::cmp_greater(row.Int(3), view.snapshot());
   };
+  IdSet files;
   absl::flat_hash_set<int64_t> partial_files;
   VARVE_RETURN_IF_ERROR(
       ForEachRow(view, kDataFile,
@@ -44,6 +47,7 @@ absl::Status AddFiles(const ReadView& view, TotalsById* totals) {
                  [&](const RowReader& row) {
                    TableTotals& table = (*totals)[row.Int(0)];
                    ++table.files;
+                   files.Add(std::array{row.Int(4)});
                    table.rows += row.Int(1);
                    if (spans(row)) table.maybe_later_rows += row.Int(1);
                    if (!row.IsNull(3)) partial_files.insert(row.Int(4));
@@ -54,6 +58,8 @@ absl::Status AddFiles(const ReadView& view, TotalsById* totals) {
                     {"table_id", "delete_count", "file_size_bytes", "partial_max", "data_file_id",
                      "delete_file_id"},
                     {}, [&](const RowReader& row) -> absl::Status {
+                      // DuckDB leaves it live when it ends the data file.
+                      if (!files.Contains(row.Int(4))) return absl::OkStatus();
                       SnapshotId flushed = 0;
                       if (row.IsNull(3) && partial_files.contains(row.Int(4))) {
                         VARVE_ASSIGN_OR_RETURN(flushed,

@@ -34,6 +34,13 @@ void Add(const Delta& what, int64_t sign, Delta* to) {
   to->maybe_later_deletes += sign * what.maybe_later_deletes;
 }
 
+void AddDuring(const SnapshotInterval& interval, const Delta& what, const ReadView& view,
+               Deltas* deltas) {
+  if (interval.begin > view.snapshot() || interval.begin >= interval.end) return;
+  Add(what, 1, &(*deltas)[interval.begin]);
+  if (interval.end <= view.snapshot()) Add(what, -1, &(*deltas)[interval.end]);
+}
+
 // Counts every version of a relation's rows from its begin to its end.
 template <typename Measure>
 absl::Status Collect(const ReadView& view, const RelationRef& relation, std::vector<Datum> prefix,
@@ -44,39 +51,34 @@ absl::Status Collect(const ReadView& view, const RelationRef& relation, std::vec
                      .key_prefix = std::move(prefix),
                      .with_intervals = true},
                     [&](const RowReader& row) {
-                      if (row.begin() > view.snapshot() || row.begin() >= row.end()) {
-                        return;
-                      }
-                      const Delta what = measure(row);
-                      Add(what, 1, &(*deltas)[row.begin()]);
-                      if (row.end() <= view.snapshot()) {
-                        Add(what, -1, &(*deltas)[row.end()]);
-                      }
+                      AddDuring({.begin = row.begin(), .end = row.end()}, measure(row), view,
+                                deltas);
                     });
 }
 
-// They count for as long as their file does, and stay behind when it was rewritten.
-absl::Status AddInlinedDeletes(const ReadView& view, int64_t table_id, const RelationRef& relation,
-                               Deltas* deltas) {
+// They count only as long as their data file does, and stay behind when it ends.
+absl::Status AddDeletes(const ReadView& view, int64_t table_id, Deltas* deltas) {
   absl::flat_hash_map<int64_t, SnapshotId> ends;  // by data file
   VARVE_RETURN_IF_ERROR(ForEachRow(view, kDataFile, {"data_file_id"},
                                    {.rows = ScanRows::kRetainedVersions,
                                     .key_prefix = {Datum::Int64(table_id)},
                                     .with_intervals = true},
                                    [&](const RowReader& row) { ends[row.Int(0)] = row.end(); }));
-  return ForEachRow(view, relation, {"file_id"},
+  const auto add = [&](const RowReader& row, int64_t deletes, int64_t bytes) {
+    AddDuring({.begin = row.begin(), .end = std::min(row.end(), ends[row.Int(0)])},
+              {.rows = -deletes, .deletes = deletes, .bytes = bytes}, view, deltas);
+  };
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kDeleteFile, {"data_file_id", "delete_count", "file_size_bytes"},
+                 {.rows = ScanRows::kRetainedVersions,
+                  .key_prefix = {Datum::Int64(table_id)},
+                  .with_intervals = true},
+                 [&](const RowReader& row) { add(row, row.Int(1), row.Int(2)); }));
+  const RelationRef inlined = view.relations().FindByName(InlinedDeleteName(table_id));
+  if (inlined == nullptr) return absl::OkStatus();
+  return ForEachRow(view, inlined, {"file_id"},
                     {.rows = ScanRows::kRetainedVersions, .with_intervals = true},
-                    [&](const RowReader& row) {
-                      const auto file = ends.find(row.Int(0));
-                      if (file == ends.end() || row.begin() > view.snapshot()) {
-                        return;
-                      }
-                      const Delta deleted = {.rows = -1, .deletes = 1};
-                      Add(deleted, 1, &(*deltas)[row.begin()]);
-                      if (file->second <= view.snapshot()) {
-                        Add(deleted, -1, &(*deltas)[file->second]);
-                      }
-                    });
+                    [&](const RowReader& row) { add(row, /*deletes=*/1, /*bytes=*/0); });
 }
 
 // The catalog does not know when the rows of a merged file came, only that all had by its last
@@ -120,17 +122,8 @@ absl::StatusOr<Deltas> DeltasOf(const ReadView& view, int64_t table_id) {
         return Delta{.files = 1, .rows = row.Int(0), .bytes = row.Int(1)};
       },
       &deltas));
-  VARVE_RETURN_IF_ERROR(Collect(
-      view, view.relations().FindById(kDeleteFile), of_table, {"delete_count", "file_size_bytes"},
-      [](const RowReader& row) {
-        return Delta{.rows = -row.Int(0), .deletes = row.Int(0), .bytes = row.Int(1)};
-      },
-      &deltas));
+  VARVE_RETURN_IF_ERROR(AddDeletes(view, table_id, &deltas));
   VARVE_RETURN_IF_ERROR(AddMergedFiles(view, table_id, &deltas));
-  if (const RelationRef relation = view.relations().FindByName(InlinedDeleteName(table_id));
-      relation != nullptr) {
-    VARVE_RETURN_IF_ERROR(AddInlinedDeletes(view, table_id, relation, &deltas));
-  }
   std::vector<RelationRef> inlined;
   VARVE_RETURN_IF_ERROR(ForEachRow(
       view, kInlinedDataTables, {"table_id", "table_name"}, {}, [&](const RowReader& row) {

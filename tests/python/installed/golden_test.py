@@ -1,5 +1,6 @@
 """The text of varve golden changes with definitions and row counts, and with nothing else."""
 
+import random
 from pathlib import Path
 
 import pytest
@@ -35,6 +36,16 @@ def test_every_change_shows(lake):
         lake.duckdb().sql(change)
         with pytest.raises(varvelake.GoldenMismatch):
             lake.check_golden("g")
+
+
+def test_the_row_count_is_that_of_a_scan(lake):
+    kinds = ["DELETE FROM t WHERE id % 3 = {}", "DELETE FROM t", "INSERT INTO t FROM range({}, 90)",
+             "INSERT INTO t VALUES ({})", "DELETE FROM t WHERE id = {}", "UPDATE t SET id = id + 1",
+             "CALL ducklake_flush_inlined_data('lake')", "CHECKPOINT"]
+    rng = random.Random(1)
+    for change in kinds + rng.choices(kinds + kinds[2:5], k=30):
+        lake.duckdb().sql(change.format(rng.randrange(3)))
+        assert f"main.t: {len(lake.duckdb().sql('FROM t').fetchall())} rows" in lake.golden(), change
 
 
 def test_maintenance_changes_no_text(lake):
