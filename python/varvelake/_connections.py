@@ -33,14 +33,14 @@ def is_open(connection: DuckDBPyConnection | None) -> bool:
 
 
 def is_in_transaction(connection: DuckDBPyConnection) -> bool:
-    """DuckDB tells that only by refusing to begin another. This ends a pending result."""
+    """This ends a pending result. A BEGIN would tell it too, but its error aborts the transaction."""
     import duckdb
 
     try:
-        connection.begin().rollback()
-    except duckdb.TransactionException:
+        first, second = (connection.execute("SELECT current_transaction_id()").fetchall() for _ in range(2))
+    except duckdb.TransactionException:  # it is aborted
         return True
-    return False
+    return bool(first == second)
 
 
 def close_connection(connection: DuckDBPyConnection) -> None:

@@ -56,6 +56,22 @@ def test_an_open_transaction_prevents_the_merge(lake):
     assert (count(lake), count(lake.ref("load"))) == (100, 101)
 
 
+def test_it_can_be_committed_after_the_refusal(lake):
+    with lake.branch("load") as load:
+        load.duckdb().begin()
+        insert(load)
+        with pytest.raises(varvelake.Refused):
+            load.publish()
+        load.duckdb().commit()
+    assert count(lake) == 101
+
+
+def test_an_aborted_one_prevents_it_too(lake):
+    with pytest.raises(varvelake.Refused, match="uncommitted"), lake.branch("load") as load:
+        with pytest.raises(duckdb.Error):
+            load.duckdb().execute("BEGIN; INSERT INTO t VALUES (error('no'))")
+
+
 @pytest.mark.parametrize("connect", [lambda load: load.duckdb().cursor(), lambda load: load.attach(duckdb.connect())])
 def test_so_does_that_of_another_connection(lake, connect):
     with pytest.raises(varvelake.Refused, match="uncommitted"), lake.branch("load") as load:
