@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/ddl/index_statements.h"
+#include "sql/ddl/inlined_column_type.h"
 #include "sql/ddl/new_table.h"
 #include "sql/ddl/sequences.h"
 #include "sql/ddl/table_constraints.h"
@@ -239,6 +240,12 @@ absl::Status AlterTable(const PgQuery__AlterTableStmt& alter, const DefinitionCo
       case PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault: {
         VARVE_RETURN_IF_ERROR(ChangeDefault(LakeTable(table->transaction(), relation, std::nullopt),
                                             command, context));
+        break;
+      }
+      case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType: {
+        VARVE_ASSIGN_OR_RETURN(relation, AlterInlinedColumnType(LakeTable(table->transaction(),
+                                                                          relation, std::nullopt),
+                                                                *alter.relation, command, context));
         break;
       }
       case PG_QUERY__ALTER_TABLE_TYPE__AT_AddIdentity:

@@ -273,6 +273,17 @@ absl::Status ToNumber(const RunContext&, Arguments arguments, ColumnVector* resu
   return absl::OkStatus();
 }
 
+// convert_to and convert_from. A text and its bytes are the same.
+absl::Status ConvertUtf8(const RunContext&, Arguments arguments, ColumnVector* result) {
+  const std::string_view encoding = arguments[1].bytes();
+  if (!EqualsIgnoreCase(encoding, "utf8") && !EqualsIgnoreCase(encoding, "utf-8")) {
+    return MakeError(sqlstate::kFeatureNotSupported, "only the encoding UTF8 is supported");
+  }
+  VARVE_RETURN_IF_ERROR(CheckEncoding(arguments[0].bytes()));
+  result->Append(arguments[0]);
+  return absl::OkStatus();
+}
+
 constexpr std::string_view kNoSuch = "there is no such function";
 
 constexpr auto kTextRules = std::to_array<FunctionRule>({
@@ -285,6 +296,8 @@ constexpr auto kTextRules = std::to_array<FunctionRule>({
     {"format", "t", kTextOid, "", "another language of patterns", Format, false},
     {"encode", "yt", kTextOid, "", "another function of this name", Encode},
     {"decode", "tt", kByteaOid, "", "another function of this name", Decode},
+    {"convert_to", "tt", kByteaOid, "", kNoSuch, ConvertUtf8},
+    {"convert_from", "yt", kTextOid, "", kNoSuch, ConvertUtf8},
     {"similar_to_escape", "t", kTextOid, "", kNoSuch, SimilarPattern},
     {"similar_to_escape", "tt", kTextOid, "", kNoSuch, SimilarPattern},
     {"like_escape", "tt", kTextOid, "", kNoSuch, LikePattern},

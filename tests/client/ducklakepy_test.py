@@ -2,12 +2,13 @@
 
 import unittest
 
+import psycopg2
 from harness import Server
 from python_tools import run_python
 
 
 class DucklakepyTest(unittest.TestCase):
-    def run_in(self, database, source):
+    def run_in(self, database, source, **options):
         return run_python("ducklakepy", f"""
             import datetime, pyarrow
             from ducklakepy import DuckLakeCatalog
@@ -15,7 +16,7 @@ class DucklakepyTest(unittest.TestCase):
             from ducklakepy.schema import Column, Schema
             from ducklakepy.types import DateType, Int64Type
             lake = DuckLakeCatalog("lake", url="postgresql://me@127.0.0.1:{self.server.port}/{database}",
-                                   data_path="{self.server.data_path()}/")
+                                   data_path="{self.server.data_path()}/", **{options})
             def append(first, end):
                 days = [datetime.date(2026, 1, 2) if i % 2 else None for i in range(first, end)]
                 lake.load_table("main.t").append(pyarrow.table({{"id": range(first, end), "day": days}}))
@@ -50,3 +51,21 @@ class DucklakepyTest(unittest.TestCase):
         self.assertTrue(files - self.server.files())
         self.assertEqual(self.run_in("lake", "result = rows()"), rows(35, 300))
         self.server.varve("verify", "--read-files")
+
+    def test_its_migration_converts_inlined_columns_of_ducklake_0_3(self):
+        self.server = self.enterContext(Server())
+        self.server.attach().sql(r"""CREATE TABLE t (id BIGINT, day DATE, note TEXT);
+            INSERT INTO t VALUES (1, '2026-01-02', '\x62 é'), (2, NULL, NULL), (3, NULL, '');
+            DELETE FROM t WHERE id = 3""")
+        inlined = "ducklake_inlined_data_1_1"
+        stored = f"SELECT id, day, encode(note, 'hex') FROM {inlined} ORDER BY id"
+        before = self.server.sql(stored)
+        for refused in "row_id TYPE int", "day TYPE int USING id", "note TYPE date USING note::text::date":
+            self.assertRaises(psycopg2.Error, self.server.sql, f"ALTER TABLE {inlined} ALTER {refused}")
+        self.server.sql(f"""ALTER TABLE {inlined} ALTER day TYPE date USING day::date,
+            ALTER note TYPE varchar USING convert_from(note, 'UTF8')""")
+        self.assertEqual(self.server.sql(f"SELECT note FROM {inlined} WHERE id = 1"), [(r"\x62 é",)])
+        self.assertEqual(self.run_in("lake", "result = rows()", automatic_migration=True),
+                         [[1, "2026-01-02"], [2, "None"]])
+        self.assertEqual(self.server.sql(stored), before)
+        self.server.varve("verify")
