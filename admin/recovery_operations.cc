@@ -224,7 +224,8 @@ changes if a later commit depends on it. Its files are scheduled for deletion.)"
                 .details = R"(
 Changes the data path, and absolute paths under it, at every snapshot. Move or copy
 the files yourself, and reattach the clients. PATH is refused if its bucket does not
-exist, or if it lacks a sampled file that is still at the old path.)"}},
+exist, or if it lacks a sampled file that is still at the old path. Merge or drop all
+branches and tags before you move a file; --dry-run checks that.)"}},
   };
 }
 

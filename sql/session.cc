@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "sql/session_implementation.h"
 #include "sql/syntax/nodes.h"
+#include "sql/transaction/lake_deletion.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -180,7 +181,13 @@ absl::StatusOr<StatementRef> SessionImplementation::Prepare(std::string_view tex
   const bool is_new = state_.transaction == nullptr;
   if (is_new) state_.Begin(state_.DefaultTransaction());
   const CancellationScope cancellation = StartTimeout();
-  const absl::Status status = Describe(std::move(types), prepared.get());
+  absl::Status status = Describe(std::move(types), prepared.get());
+  if (status.ok() && text == kListingBeforeDeletion) {
+    status = CheckMayDeleteLake(*state_.names.database,
+                                {.search_path = state_.settings.Get("search_path").value_or(""),
+                                 .user = state_.options.user},
+                                state_.transaction.get());
+  }
   if (is_new) {
     state_.Rollback();                                        // it only read
   } else if (!status.ok() && !state_.locks->must_repeat()) {  // PREPARE may meet a lock

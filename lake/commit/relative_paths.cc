@@ -11,55 +11,87 @@
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/path_aliases.h"
+#include "objects/object_store.h"
 
 namespace varve {
 namespace {
 
-struct FileWithFullPath {
-  int64_t table = 0;
-  std::string path;
-  std::string name;  // of the row
+struct RowWithPath {
+  RelationRef relation;
+  std::string handle;
   SnapshotId begin = 0;
-  Row row;
+  Row values;
+  int64_t first_key = 0;
+  std::string path;
+
+  absl::Status SetPath(std::string_view corrected, bool is_relative, RowTransaction* rows) {
+    values.SetBytes(*relation->columns.Find("path"), corrected);
+    values.Set(*relation->columns.Find("path_is_relative"), Datum::Bool(is_relative));
+    return rows->Update(relation, {.handle = handle, .begin = begin}, values.values());
+  }
 };
 
-absl::Status MakePathsRelative(const RelationRef& relation, RowTransaction* rows) {
-  std::vector<FileWithFullPath> files;
-  VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachChange(
-      relation->id, [&](const VisitedRow* before, const VisitedRow* file) {
-        if (before == nullptr && file->Value("path_is_relative") == Datum::Bool(false) &&
-            file->Text("path").starts_with('/') && IsClientFile(file->Text("path"))) {
-          files.push_back({.table = file->Key(0),
-                           .path = std::string(file->Text("path")),
-                           .name = std::string(file->version().handle),
-                           .begin = file->begin(),
-                           .row = Row(file->values())});
+absl::StatusOr<std::vector<RowWithPath>> FindNewPaths(const RowTransaction& rows,
+                                                      RelationId relation, bool is_relative,
+                                                      bool (*matches)(std::string_view path)) {
+  std::vector<RowWithPath> found;
+  VARVE_RETURN_IF_ERROR(CommitView(&rows).ForEachChange(
+      relation, [&](const VisitedRow* before, const VisitedRow* row) {
+        if (before == nullptr && row->Value("path_is_relative") == Datum::Bool(is_relative) &&
+            matches(row->Text("path"))) {
+          found.push_back({.relation = rows.directory()->FindById(relation),
+                           .handle = std::string(row->version().handle),
+                           .begin = row->begin(),
+                           .values = Row(row->values()),
+                           .first_key = row->Key(0),
+                           .path = std::string(row->Text("path"))});
         }
         return absl::OkStatus();
       }));
+  return found;
+}
+
+bool IsUrlOfStorage(std::string_view path) {
+  return path.starts_with("file://") || SplitObjectPath(path).has_value();
+}
+
+bool IsLocalClientFile(std::string_view path) {
+  return path.starts_with('/') && IsClientFile(path);
+}
+
+absl::Status MakeUrlsAbsolute(RelationId relation, RowTransaction* rows) {
+  VARVE_ASSIGN_OR_RETURN(auto folders,
+                         FindNewPaths(*rows, relation, /*is_relative=*/true, IsUrlOfStorage));
+  for (RowWithPath& folder : folders) {
+    VARVE_RETURN_IF_ERROR(folder.SetPath(folder.path, /*is_relative=*/false, rows));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MakeFilesRelative(RelationId relation, RowTransaction* rows) {
+  VARVE_ASSIGN_OR_RETURN(auto files,
+                         FindNewPaths(*rows, relation, /*is_relative=*/false, IsLocalClientFile));
   if (files.empty()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(rows->base().state()));
-  for (FileWithFullPath& file : files) {
-    const std::string url = directories.Resolve(file.table, "", /*is_relative=*/true).value_or("");
+  for (RowWithPath& file : files) {
+    const std::string url =
+        directories.Resolve(file.first_key, "", /*is_relative=*/true).value_or("");
     const std::string_view folder = WithoutFileScheme(url);
     if (folder == url || !file.path.starts_with(folder)) continue;
-    file.row.SetBytes(*relation->columns.Find("path"), file.path.substr(folder.size()));
-    file.row.Set(*relation->columns.Find("path_is_relative"), Datum::Bool(true));
     VARVE_RETURN_IF_ERROR(
-        rows->Update(relation, {.handle = file.name, .begin = file.begin}, file.row.values()));
+        file.SetPath(file.path.substr(folder.size()), /*is_relative=*/true, rows));
   }
   return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::Status MakeNewPathsRelative(RowTransaction* rows) {
-  const RowChanges::OfRelation* const files = rows->row_changes().Find(kDataFile);
-  if (files == nullptr || files->added.empty() || !CommitView(rows).adds_one_snapshot())
-    return absl::OkStatus();
-  for (const RelationId relation : kFileRelations) {
-    VARVE_RETURN_IF_ERROR(MakePathsRelative(rows->directory()->FindById(relation), rows));
-  }
+absl::Status CorrectRelativePaths(RowTransaction* rows) {
+  if (!CommitView(rows).adds_one_snapshot()) return absl::OkStatus();
+  for (const RelationId relation : {kSchema, kTable})
+    VARVE_RETURN_IF_ERROR(MakeUrlsAbsolute(relation, rows));
+  for (const RelationId relation : kFileRelations)
+    VARVE_RETURN_IF_ERROR(MakeFilesRelative(relation, rows));
   return absl::OkStatus();
 }
 

@@ -1,5 +1,8 @@
-// Below a data path that is a file URL, DuckDB registers a compacted file by its full path without
-// the scheme. It would count as a file outside the lake, which is neither read nor maintained.
+// Clients misjudge which paths are relative where URLs are involved:
+//
+// - Below a file URL, DuckDB registers a compacted file by its full path without the scheme. It
+//   would count as a file outside the lake, which is neither read nor maintained.
+// - ducklake-sdk calls the URL of a table relative. Nobody else would find, or keep, its files.
 //
 // Thread-safety: as the transaction.
 #pragma once
@@ -9,7 +12,6 @@
 
 namespace varve {
 
-// Makes such paths of new files relative to their tables' folders.
-absl::Status MakeNewPathsRelative(RowTransaction* rows);
+absl::Status CorrectRelativePaths(RowTransaction* rows);
 
 }  // namespace varve

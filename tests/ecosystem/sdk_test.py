@@ -94,6 +94,27 @@ class SdkTest(unittest.TestCase):
         self.sdk(move)
         self.assertCountEqual(self.duck("SELECT id FROM t", "archive"), [(i,) for i in range(40, 100)])
 
+    def test_a_table_with_its_own_url_is_readable_and_held(self):
+        self.sdk(f"""connect().create_table('own', {{'id': ducklake.Int64(), 'day': ducklake.Date()}},
+                                            data_path='{self.server.data_path()}/own/')""")
+        self.server.varve("branch", "create", "b")
+        self.sdk("connect('lake%40b').table('own').write_polars(rows(range(50)))")
+        self.sdk("connect().delete_orphaned_files(cleanup_all=True)")
+        self.assertEqual(self.duck("SELECT sum(id)::INT FROM own", "lake@b"), [(1225,)])
+
+    def test_files_are_deleted_only_with_a_lake_that_can_be_dropped(self):
+        self.sdk("connect().table('t').write_polars(rows(range(50)))")
+        self.server.varve("branch", "create", "b")
+        for database in "lake%40b", "lake":
+            self.assertRaisesRegex(Exception, "branch 'b'", self.sdk, f"connect('{database}').delete()")
+        self.server.varve("branch", "drop", "b")
+        self.server.varve("pin", "p")
+        self.assertRaisesRegex(Exception, "has pins", self.sdk, "connect().delete()")
+        self.assertEqual(len(self.server.files()), 1)
+        self.server.varve("unpin", "p")
+        self.sdk("connect().delete()")
+        self.assertFalse(self.server.files())
+
     def test_a_file_that_a_clean_up_has_listed_does_not_return(self):
         self.duck("""INSERT INTO t (id) FROM range(50); INSERT INTO t (id) FROM range(50);
             CALL ducklake_merge_adjacent_files('l'); CALL l.set_option('delete_older_than', '0 seconds')""")
