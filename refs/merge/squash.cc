@@ -29,6 +29,20 @@ void KeepLastVersions(ChangedRelation* relation) {
   });
 }
 
+// ducklakepy tells by a word of commit_extra_info whether a write is a repetition.
+void KeepOperationKeys(ChangedRelation* listed) {
+  std::vector<std::string> kept;
+  for (const ChangedVersion& version : listed->versions) {
+    std::string info(listed->Text(version.row(), "commit_extra_info"));
+    const bool has_key = info.find("ducklakepy:operation=") != std::string::npos;
+    if (has_key || (!info.empty() && &version == &listed->versions.back()))
+      kept.push_back(std::move(info));
+  }
+  if (kept.empty()) return;
+  SetColumn(*listed->schema, {"commit_extra_info", Datum::Bytes(StrJoin(kept, " "))},
+            &*listed->versions.back().after);
+}
+
 absl::Status JoinSnapshots(BranchChanges* changes) {
   std::set<std::string> names;
   for (const ObjectColumns& of : ObjectRelations()) {
@@ -51,6 +65,7 @@ absl::Status JoinSnapshots(BranchChanges* changes) {
         messages.push_back(std::move(message));
       }
     }
+    KeepOperationKeys(listed);
     Row& last = *listed->versions.back().after;
     SetColumn(*listed->schema, {"changes_made", Datum::Bytes(WriteChangesMade(all))}, &last);
     if (!messages.empty()) {

@@ -69,3 +69,18 @@ class DucklakepyTest(unittest.TestCase):
                          [[1, "2026-01-02"], [2, "None"]])
         self.assertEqual(self.server.sql(stored), before)
         self.server.varve("verify")
+
+    def test_a_write_with_a_key_is_not_repeated_after_a_squash(self):
+        def write(database, key):
+            self.run_in(database, f"""
+                write = lake.transaction(operation_key="{key}", operation_floor=0)
+                write.append(lake.load_table("main.t"), pyarrow.table({{"id": range(20)}}))
+                write.commit()""")
+
+        self.server = self.enterContext(Server())
+        self.server.attach().sql("CREATE TABLE t (id BIGINT)")
+        self.server.varve("branch", "create", "b")
+        for key in "first", "last":
+            write("lake%40b", key)
+        self.server.varve("merge", "b", "--squash")
+        self.assertRaisesRegex(AssertionError, "OperationAlreadyCommitted", write, "lake", "first")
