@@ -39,7 +39,8 @@ absl::Status AddRowCounts(const ReadView& view, FactsByObject* facts) {
     if (table.maybe_later_rows != 0 || table.maybe_later_deletes != 0) {
       return absl::FailedPreconditionError(
           StrCat("the row count of ", name,
-                 " is not known at this snapshot: its files also hold later changes"));
+                 " is not known at this snapshot: its files also hold later changes; create a tag "
+                 "at it, and use that"));
     }
     (*facts)[name].push_back(StrCat(table.rows, " rows"));
   }

@@ -37,7 +37,8 @@ def is_in_transaction(connection: DuckDBPyConnection) -> bool:
     import duckdb
 
     try:
-        first, second = (connection.execute("SELECT current_transaction_id()").fetchall() for _ in range(2))
+        query = "SELECT system.main.current_transaction_id()"  # a bare name would be looked for in the lake
+        first, second = (connection.execute(query).fetchall() for _ in range(2))
     except duckdb.TransactionException:  # it is aborted
         return True
     return bool(first == second)

@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping
 
 FINDINGS = 1
+REFUSED = 11
 
 
 class Error(Exception):
@@ -46,5 +47,7 @@ def error_of(exit_code: int, message: str) -> Error:
     # libpq gives only the text of a refused login.
     if missing := re.search(r'FATAL: +(database ".*" does not exist.*)', message):
         return NotFound(missing[1])
-    kinds = {2: InvalidArgument, 3: NotFound, 4: NotFound, 6: Unavailable, 9: AlreadyExists, 11: Refused}
+    if re.match(r"varve: (permission denied|cannot log in to .*password)", message):
+        exit_code = REFUSED
+    kinds = {2: InvalidArgument, 3: NotFound, 4: NotFound, 6: Unavailable, 9: AlreadyExists, REFUSED: Refused}
     return kinds.get(exit_code, Error)(message.strip().removeprefix("varve: ") or f"exit code {exit_code}")

@@ -162,7 +162,10 @@ class Branch(Lake):
 
     def publish(self) -> Rows:
         """Merges it into main now, and closes it."""
-        if self._is_in_transaction():
+        assert self._parent is not None
+        database = self._address.parameters["dbname"]
+        handles = [one for one in self._parent._children if one._address.parameters["dbname"] == database]
+        if any(one._is_in_transaction() for one in handles):
             raise Refused(f"branch {self.name!r} was not merged: a connection has an uncommitted transaction "
                           "or an unread result")
         report = self.merge(self.name, strict=self._strict)

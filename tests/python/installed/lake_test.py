@@ -72,11 +72,13 @@ def test_an_aborted_one_prevents_it_too(lake):
             load.duckdb().execute("BEGIN; INSERT INTO t VALUES (error('no'))")
 
 
-@pytest.mark.parametrize("connect", [lambda load: load.duckdb().cursor(), lambda load: load.attach(duckdb.connect())])
+@pytest.mark.parametrize("connect", [lambda lake, load: load.duckdb().cursor(),
+                                     lambda lake, load: load.attach(duckdb.connect()),
+                                     lambda lake, load: lake.ref("load").duckdb()])
 def test_so_does_that_of_another_connection(lake, connect):
     with pytest.raises(varvelake.Refused, match="uncommitted"), lake.branch("load") as load:
         insert(load)
-        other = connect(load)
+        other = connect(lake, load)
         other.execute("BEGIN; INSERT INTO lake.t VALUES (4)")
     assert count(lake) == 100
 
@@ -185,8 +187,10 @@ def test_a_server_with_passwords(lake):
                 with remote.branch("load") as load:
                     insert(load)
                 assert count(remote) == 101
+                with pytest.raises(varvelake.Refused, match="permission"):
+                    remote.run("user", "list")
                 assert "%41" not in remote.conninfo
-            with pytest.raises(varvelake.Error, match="password"):
+            with pytest.raises(varvelake.Refused, match="password"):
                 varvelake.connect(f"postgresql://ana:wrong@{address}")
             with pytest.raises(varvelake.Unavailable, match="varvelake.connect"):
                 varvelake.open("lake.varve")
