@@ -1,5 +1,7 @@
 // varve golden: prints a lake's definitions and row counts, or compares them with a file.
 
+#include <gflags/gflags.h>
+
 #include <filesystem>
 #include <fstream>
 #include <iterator>

@@ -122,7 +122,8 @@ class OnBareSystem:
         loaded = set(re.findall(r"/.*\.so[.\d]*$", Path(f"/proc/{server.pid}/maps").read_text(), re.MULTILINE))
         self.assertTrue(any(file.endswith("/my programs/lib/varve/libduckdb.so") for file in loaded), loaded)
         for file in loaded:
-            self.assertRegex(file, r"/my programs/lib/varve/|/(ld-linux.*|lib(c|m|dl|pthread|resolv|rt))\.so")
+            self.assertRegex(file, r"/my programs/lib/varve/"
+                                   r"|/(ld-linux.*|lib(c|m|dl|pthread|resolv|rt|gcc_s|stdc\+\+))\.so")
 
     def test_commands_reach_a_served_lake(self):
         self.varve("import", "--from=csv:sample", "--catalog=served")
