@@ -113,6 +113,10 @@ bool SessionTransaction::BeginsPreparedCommit(const PgQuery__Node* statement) co
   if (!lakes_.empty() || statement == nullptr || options_.read_only ||
       options_.isolation == Isolation::kReadCommitted)
     return false;
+  // Before it inlines rows, ducklake-sdk looks up where.
+  if (statement->node_case == PG_QUERY__NODE__NODE_SELECT_STMT) {
+    return RelationsOfQuery(statement) == std::set<std::string>{"ducklake_inlined_data_tables"};
+  }
   const PgQuery__RangeVar* const target =
       statement->node_case == PG_QUERY__NODE__NODE_INSERT_STMT   ? statement->insert_stmt->relation
       : statement->node_case == PG_QUERY__NODE__NODE_UPDATE_STMT ? statement->update_stmt->relation

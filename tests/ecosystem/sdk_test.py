@@ -122,16 +122,22 @@ class SdkTest(unittest.TestCase):
         self.assertRaisesRegex(Exception, "may be deleting it", self.server.varve, "retract", "4")
 
     def test_concurrent_appends_are_there_if_they_were_acknowledged(self):
-        committed = self.sdk("""
+        self.check_concurrent_appends(size=20)
+
+    def test_so_are_inlined_ones(self):
+        self.check_concurrent_appends(size=1)
+
+    def check_concurrent_appends(self, size):
+        committed = self.sdk(f"""
             import concurrent.futures, contextlib
             result = []
             def write(writer):
                 table = connect().table("t")
                 for number in range(writer, 200, 4):
                     with contextlib.suppress(Exception):
-                        table.write_polars(rows([number] * 20))
+                        table.write_polars(rows([number] * {size}))
                         result.append(number)
             list(concurrent.futures.ThreadPoolExecutor(4).map(write, range(4)))""")
         self.assertGreater(len(committed), 150)
-        self.assertCountEqual(self.duck("SELECT id, count(*) FROM t GROUP BY id"), [(i, 20) for i in committed])
+        self.assertCountEqual(self.duck("SELECT id, count(*) FROM t GROUP BY id"), [(i, size) for i in committed])
         self.server.varve("verify", "--read-files")
