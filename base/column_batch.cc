@@ -285,6 +285,11 @@ void ColumnBatch::SetNumRows(size_t rows) {
 }
 
 void ColumnBatch::Select(std::span<const uint32_t> selection) {
+  if (!selection_.empty() && !selection.empty()) {
+    for (size_t i = 0; i < selection.size(); ++i) selection_[i] = selection_[selection[i]];
+    num_rows_ = selection.size();
+    return selection_.resize(num_rows_);
+  }
   ApplySelection();
   const auto can_wait = [&](const Column& column) {
     return column.shared != nullptr && selection.size() < column.shared->size();

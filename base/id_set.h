@@ -23,6 +23,8 @@ class IdSet {
   bool Contains(int64_t id) const;
   // Moves the rows whose `ids[row]` it contains to the front, and returns their number.
   size_t Filter(std::span<const int64_t> ids, std::span<uint32_t> rows) const;
+  // The same for all rows of `ids`. Requires: `rows` has room for them.
+  size_t Find(std::span<const int64_t> ids, std::span<uint32_t> rows) const;
 
  private:
   static constexpr int kBitsOfBlock = 9;
@@ -31,6 +33,8 @@ class IdSet {
   static size_t WordOf(int64_t id) { return static_cast<uint64_t>(id) / 64 % Block().size(); }
   static uint64_t BitOf(int64_t id) { return uint64_t{1} << (id & 63); }
   const Block& BlockOf(int64_t id) const;
+  template <typename RowAt>
+  size_t FindAmong(std::span<const int64_t> ids, RowAt row_at, std::span<uint32_t> found) const;
 
   absl::flat_hash_map<int64_t, Block> blocks_;
 };

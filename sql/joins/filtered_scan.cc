@@ -115,6 +115,21 @@ JoinedBatch FilteredScan::AsJoined(Selection rows) const {
   return joined;
 }
 
+bool FilteredScan::KeepWantedKeys() {
+  ColumnBatch& batch = sources_.back().batch;
+  for (const auto& [column, keys] : unlisted_keys_) {
+    const ColumnVector& source = batch.source_column(current().slot_of[column]);
+    ColumnVector selected(PhysicalType::kInt64);  // column() would copy the other columns too
+    selected.AppendSelected(source, batch.selection());
+    found_.resize(std::max(found_.size(), batch.num_rows()));
+    const size_t count =
+        keys.Find((batch.selection().empty() ? source : selected).int64s(), found_);
+    if (count == 0) return false;
+    if (count < batch.num_rows()) batch.Select(std::span(found_).first(count));
+  }
+  return true;
+}
+
 absl::StatusOr<bool> FilteredScan::Next() {
   ColumnBatch& batch = sources_.back().batch;
   while (!evaluator_.by_row().has_failed()) {
@@ -125,11 +140,11 @@ absl::StatusOr<bool> FilteredScan::Next() {
       continue;
     }
     scanned_rows_ += batch.num_rows();
-    if (!has_rows || (unlisted_keys_.empty() && filters_.empty())) return has_rows;
+    if (!has_rows) return false;
+    if (!KeepWantedKeys()) continue;
+    if (filters_.empty()) return true;
     Selection selection = SelectAll(batch.num_rows());
-    const JoinedBatch all = AsJoined(filters_.empty() ? Selection() : selection);
-    for (const auto& [column, keys] : unlisted_keys_)
-      selection.resize(keys.Filter(current().column(column).int64s(), selection));
+    const JoinedBatch all = AsJoined(selection);
     for (const JoinExpression* filter : filters_) evaluator_.Filter(*filter, all, &selection);
     if (selection.empty() || evaluator_.by_row().has_failed()) continue;
     if (selection.size() < batch.num_rows()) batch.Select(selection);

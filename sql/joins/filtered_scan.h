@@ -58,9 +58,13 @@ class FilteredScan {
   size_t scanned_rows() const { return scanned_rows_; }
 
  private:
+  // false: no row of the batch has them.
+  bool KeepWantedKeys();
+
   std::deque<std::unique_ptr<BatchReader>> parts_;  // not empty
   const std::vector<const JoinExpression*> filters_;
   std::vector<std::pair<size_t, IdSet>> unlisted_keys_;  // by column
+  Selection found_;                                      // scratch
   std::vector<SourceRows> sources_;                      // only the last has rows
   BatchEvaluator evaluator_;
   size_t scanned_rows_ = 0;

@@ -77,6 +77,10 @@ JoinResult::JoinResult(const JoinPlan& plan, std::span<const SourceRows> sources
 
 void JoinResult::Add(ResultPart part) {
   assert(part.joined.size > 0 && order_.empty());
+  for (size_t source = 1; source < part.joined.rows.size(); ++source) {
+    const auto reads = [source](const JoinExpression& output) { return output.Reads(source); };
+    if (std::ranges::none_of(plan_.outputs, reads)) part.joined.rows[source] = Selection();
+  }
   parts_.push_back(std::move(part));
 }
 

@@ -36,6 +36,12 @@ TEST(IdSet, AgreesWithAnOrderedSet) {
     std::erase_if(members, [&](uint32_t row) { return !expected.contains(probes[row]); });
     rows.resize(set.Filter(probes, rows));
     EXPECT_EQ(rows, members);
+    members.resize(probes.size());
+    std::iota(members.begin(), members.end(), 0);
+    std::erase_if(members, [&](uint32_t row) { return !expected.contains(probes[row]); });
+    rows.resize(probes.size());
+    rows.resize(set.Find(probes, rows));
+    EXPECT_EQ(rows, members);
     for (const int64_t id : probes) ASSERT_EQ(set.Contains(id), expected.contains(id)) << id;
   }
 }
