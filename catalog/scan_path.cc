@@ -17,6 +17,7 @@
 #include "tiers/columnar_format.h"
 #include "tiers/columnar_set.h"
 #include "tiers/memory_source.h"
+#include "tiers/memory_zone_map.h"
 
 namespace varve {
 namespace {
@@ -241,7 +242,8 @@ std::unique_ptr<VersionMerger> MergeTiers(const CatalogState& state, const ScanR
   std::vector<std::unique_ptr<VersionSource>> sources;  // the newest first
   for (const MemorySet* set = state.memory.get(); set != nullptr; set = set->older.get()) {
     if (const auto memory = set->relations.find(request.relation->id);
-        memory != set->relations.end()) {
+        memory != set->relations.end() &&
+        !memory->second->zone_map->RulesOut(request.options.predicate)) {
       sources.push_back(std::make_unique<MemorySource>(
           memory->second, request,
           MemorySourceOptions{.csn = std::min(state.csn, set->until),

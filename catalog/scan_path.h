@@ -31,7 +31,8 @@ bool IsMemoryWorthRebuilding(const CatalogState& state, RelationId relation);
 bool IsMemoryWorthRebuilding(const CatalogState& state);
 
 // What all tiers have of the relation, merged. Requires: they hold all of it; state, request and
-// counters (null: nobody asks) outlive the merge.
+// counters (null: nobody asks) outlive the merge. Rows that fail the request's predicate may be
+// missing or outdated.
 std::unique_ptr<VersionMerger> MergeTiers(const CatalogState& state, const ScanRequest& request,
                                           ColumnarCounters* counters = nullptr);
 

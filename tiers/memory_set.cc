@@ -10,6 +10,7 @@
 #include "relations/relation_directory.h"
 #include "store/change_record.h"
 #include "tiers/large_change.h"
+#include "tiers/memory_zone_map.h"
 
 namespace varve {
 namespace {
@@ -35,7 +36,10 @@ bool OnlyEnds(const ChangeRecord& record) {
 
 RelationMemory::RelationMemory(RelationRef relation)
     : format(std::move(relation)),
-      rows(MemRowSet::Create(format.schema(), {.arena = {.may_spill = true}})) {}
+      rows(MemRowSet::Create(format.schema(), {.arena = {.may_spill = true}})),
+      zone_map(std::make_unique<MemoryZoneMap>(&format)) {}
+
+RelationMemory::~RelationMemory() = default;
 
 const RelationMemory* MemorySet::Find(RelationId relation) const {
   const auto it = relations.find(relation);
@@ -160,18 +164,21 @@ absl::Status MemoryWriter::ApplyRecord(Csn csn, const ChangeRecord& record,
   cells_.resize(memory.format.num_cells());
   if (record.kind == ChangeKind::kErase && record.before.has_value() && record.before->csn == csn) {
     std::ranges::fill(cells_, Datum());
+    memory.zone_map->AddUnknownImage();
     absl::Status inserted = memory.rows->InsertGhost(csn, probe, cells_);
     if (!absl::IsAlreadyExists(inserted)) return inserted;
   } else if (record.before.has_value() &&
              memory.rows->CheckRowPresent(probe) == RowPresence::kAbsent) {
     VARVE_RETURN_IF_ERROR(memory.format.Decode(record.handle, record.begin, record.before->end,
                                                record.before->payload, &scratch_, cells_));
+    memory.zone_map->AddImage(cells_);
     VARVE_RETURN_IF_ERROR(memory.rows->InsertPreImage(record.before->csn, probe, cells_));
     if (OnlyEnds(record) && memory.format.end_cell().has_value()) {
       RowChangeListEncoder encoder(&change_);
       encoder.SetToUpdate();
-      encoder.AddColumn(memory.format.schema()->column(*memory.format.end_cell()).field,
-                        Datum::Int64(static_cast<int64_t>(record.end)));
+      const Datum end = Datum::Int64(static_cast<int64_t>(record.end));
+      memory.zone_map->AddCell(*memory.format.end_cell(), end);
+      encoder.AddColumn(memory.format.schema()->column(*memory.format.end_cell()).field, end);
       return memory.rows->Mutate(csn, probe, encoder.list());
     }
   }
@@ -181,6 +188,7 @@ absl::Status MemoryWriter::ApplyRecord(Csn csn, const ChangeRecord& record,
   }
   VARVE_RETURN_IF_ERROR(memory.format.Decode(record.handle, record.begin, record.end,
                                              record.payload, &scratch_, cells_));
+  memory.zone_map->AddImage(cells_);
   return record.kind == ChangeKind::kInsert ? memory.rows->Insert(csn, probe, cells_)
                                             : Update(csn, record, memory);
 }

@@ -33,14 +33,17 @@
 
 namespace varve {
 
+class MemoryZoneMap;
 class RelationDirectory;
 struct ChangeRecord;
 
 struct RelationMemory {
   MemoryFormat format;
   std::shared_ptr<MemRowSet> rows;
+  std::unique_ptr<MemoryZoneMap> zone_map;
 
   explicit RelationMemory(RelationRef relation);
+  ~RelationMemory();
 };
 
 struct MemorySet {
