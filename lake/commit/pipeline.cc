@@ -43,6 +43,7 @@
 #include "lake/protect/protected_rows.h"
 #include "lake/protect/replaced_files.h"
 #include "lake/statistics/client_caches.h"
+#include "lake/statistics/repeated_bounds.h"
 #include "lake/step_switch.h"
 
 namespace varve {
@@ -357,6 +358,10 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kFold},
      .run = [](PipelineRun& run) { return AnnounceStatistics(run.catalog, run.pending, run.rows); },
      .needs_guard = true},
+    {.stage = Stage::kDerive,
+     .name = "edited-bounds",
+     .origins = {kClient, kRetract, kHeal},
+     .run = [](PipelineRun& run) { return ConflictWithAppends(run.rows); }},
 
     {.stage = Stage::kValidate,
      .name = "unique-indexes",

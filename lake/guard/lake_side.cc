@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cassert>
 #include <memory>
-#include <set>
 
 #include "absl/time/clock.h"
 #include "base/ducklake_type.h"
@@ -265,22 +264,7 @@ const std::map<int64_t, ColumnFacts>& LakeSide::Columns(int64_t table) {
     column->second.max = bounds.max;
     column->second.rules_out_nulls = row.Value(contains_null) == Datum::Bool(false);
   };
-  // An append writes the bounds of every column, so the stored ones need not be read.
-  std::set<int64_t> written;
-  const RowChanges::OfRelation* const changes =
-      commit_.transaction().row_changes().Find(kTableColumnStats);
-  if (side_ == Side::kAfter && changes != nullptr && changes->added.size() == columns.size()) {
-    status_.Update(commit_.ForEachWritten(kTableColumnStats, [&](const VisitedRow& row) {
-      if (row.Key(0) == table && columns.contains(row.Key(1))) {
-        written.insert(row.Key(1));
-        add_bounds(row);
-      }
-      return absl::OkStatus();
-    }));
-  }
-  if (written.size() < columns.size()) {
-    ForEach(kTableColumnStats, {table}, add_bounds, VersionSet::kLive);
-  }
+  ForEach(kTableColumnStats, {table}, add_bounds, VersionSet::kLive);
   for (auto& [id, column] : columns) {
     column.has_range = column.reader.Read({.min = column.min, .max = column.max}, &column.range);
   }

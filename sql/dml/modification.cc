@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "relations/relation_directory.h"
@@ -424,15 +425,21 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
   Returning returning(ListOf(update.n_returning_list, update.returning_list), *update.relation,
                       *table, context);
   returning.Join(found.joined);
+  absl::flat_hash_set<int64_t> touched;  // these may have kept their ctids
   for (size_t i = 0; i < found.ctids.size(); ++i) {
     VARVE_ASSIGN_OR_RETURN(std::optional<Row> row, table->Read(found.ctids[i]));
-    if (!row.has_value()) continue;  // changed by this statement already
+    if (!row.has_value() || touched.contains(found.ctids[i])) continue;  // matched twice
     while (found.values.front().end <= i) found.values.pop_front();
+    bool is_same = true;
     for (size_t c = 0; c < set.columns.size(); ++c) {
+      is_same = is_same && (*row)[set.columns[c]] == found.values.front().row[c];
       row->SetBorrowed(set.columns[c], found.values.front().row[c]);
     }
-    VARVE_ASSIGN_OR_RETURN(const bool is_changed, table->Update(found.ctids[i], row->values()));
+    VARVE_ASSIGN_OR_RETURN(const bool is_changed,
+                           is_same ? table->Touch(found.ctids[i], row->values())
+                                   : table->Update(found.ctids[i], row->values()));
     if (!is_changed) continue;
+    if (is_same) touched.insert(found.ctids[i]);
     ++result.rows;
     if (returning.is_wanted()) {
       VARVE_RETURN_IF_ERROR(returning.Add(row->values(), found.OthersOf(i)));

@@ -115,6 +115,7 @@ class LakeTable : public WritableTable {
   absl::Status Insert(std::span<const Datum> row) override;
   absl::StatusOr<std::optional<Row>> Read(int64_t ctid) override;
   absl::StatusOr<bool> Update(int64_t ctid, std::span<const Datum> row) override;
+  absl::StatusOr<bool> Touch(int64_t ctid, std::span<const Datum> row) override;
   absl::StatusOr<bool> Delete(int64_t ctid) override;
   absl::Status Truncate() override;
   absl::StatusOr<bool> Lock(int64_t ctid, LockModes mode, IfLocked if_locked) const override;

@@ -38,6 +38,10 @@ class WritableTable : public Table {
   virtual absl::StatusOr<std::optional<Row>> Read(int64_t ctid) = 0;
   // false: likewise. A statement that meets a row twice changes it once.
   virtual absl::StatusOr<bool> Update(int64_t ctid, std::span<const Datum> row) = 0;
+  // The same where `row` equals what Read gave.
+  virtual absl::StatusOr<bool> Touch(int64_t ctid, std::span<const Datum> row) {
+    return Update(ctid, row);
+  }
   virtual absl::StatusOr<bool> Delete(int64_t ctid) = 0;
   virtual absl::Status Truncate() = 0;
 

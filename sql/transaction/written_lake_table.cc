@@ -12,6 +12,7 @@
 #include "catalog/changes_made.h"
 #include "catalog/row_changes.h"
 #include "lake/lost_ids.h"
+#include "lake/statistics/repeated_bounds.h"
 #include "sql/limits/transaction_memory.h"
 #include "sql/transaction/ctid_filter.h"
 #include "sql/transaction/lake_definitions.h"
@@ -230,6 +231,13 @@ absl::StatusOr<bool> LakeTable::Update(int64_t ctid, std::span<const Datum> row)
   if (absl::IsNotFound(status)) return false;
   VARVE_RETURN_IF_ERROR(status);
   return true;
+}
+
+absl::StatusOr<bool> LakeTable::Touch(int64_t ctid, std::span<const Datum> row) {
+  VARVE_ASSIGN_OR_RETURN(const Row values, Store(row));
+  return IsRedundantUpdate(transaction_->rows, *relation_, values.values())
+             ? Lock(ctid, lock_mode::kForNoKeyUpdate, IfLocked::kWait)
+             : Update(ctid, row);
 }
 
 absl::StatusOr<bool> LakeTable::Delete(int64_t ctid) {
