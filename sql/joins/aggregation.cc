@@ -38,16 +38,19 @@ bool IsWholeColumnWithoutNulls(const SelectedValues& values) {
          std::memchr(nulls.data(), 1, nulls.size()) == nullptr;
 }
 
-// Sums halves of 32 bits, which vector instructions can do.
+// Sums in a form that vector instructions have: unsigned values modulo 2^64, and their upper
+// halves.
 int128_t SumOf(std::span<const int64_t> values) {
   assert(values.size() <= INT32_MAX);
-  int64_t high = 0;
-  int64_t low = 0;
+  constexpr uint64_t kBias = uint64_t{1} << 63;
+  uint64_t wrapped = 0;
+  uint64_t high = 0;
   for (const int64_t value : values) {
-    high += value >> 32;
-    low += value & UINT32_MAX;
+    const uint64_t biased = static_cast<uint64_t>(value) ^ kBias;
+    wrapped += biased;
+    high += biased >> 32;
   }
-  return (int128_t{high} << 32) + low;
+  return (int128_t{high} << 32) + (wrapped - (high << 32)) - int128_t{kBias} * values.size();
 }
 
 }  // namespace
