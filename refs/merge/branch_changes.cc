@@ -14,6 +14,7 @@
 #include "lake/access/row_delta.h"
 #include "lake/option_values.h"
 #include "lake/statistics/inlined_values.h"
+#include "refs/ref_id.h"
 #include "refs/ref_start.h"
 #include "relations/ownership.h"
 #include "relations/payload_codec.h"
@@ -169,9 +170,11 @@ class ChangeReader {
 
 }  // namespace
 
-absl::StatusOr<MergeSides> MergeSides::Read(const ReadView& main, std::string_view branch) {
+absl::StatusOr<MergeSides> MergeSides::Read(const ReadView& main, std::string_view branch,
+                                            std::optional<std::string_view> id) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const Ref> ref,
                          FindRefOfKind(*main.state(), branch, /*is_tag=*/false));
+  VARVE_RETURN_IF_ERROR(CheckIdOfRef(id, *ref));
   VARVE_ASSIGN_OR_RETURN(const auto fork, ReadBaseState(*main.state(), *ref));
   VARVE_ASSIGN_OR_RETURN(const auto head, ReadRefState(*main.state(), *ref));
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters, ReadCounters(head, fork->last_snapshot));

@@ -41,8 +41,9 @@ struct MergeSides {
   // In an update: a relative may yet merge some of its snapshots, so what it has taken back counts.
   bool keeps_steps = false;
 
-  // NotFound; FailedPrecondition: it is a tag.
-  static absl::StatusOr<MergeSides> Read(const ReadView& main, std::string_view branch);
+  // NotFound, also if the branch has another id (ref_id.h); FailedPrecondition: it is a tag.
+  static absl::StatusOr<MergeSides> Read(const ReadView& main, std::string_view branch,
+                                         std::optional<std::string_view> id = {});
 
   bool has_diverged() const {
     return ref->has_other_base() || main.last_snapshot() != fork.last_snapshot();

@@ -120,8 +120,8 @@ absl::Status CommitToMain(const Catalog& main, const MergeRequest& request, Merg
 absl::StatusOr<MergeReport> TryMerge(Catalog* main, const MergeRequest& request, bool commits) {
   RowTransaction rows(main,
                       commits ? RowTransaction::Base::kWritten : RowTransaction::Base::kPublished);
-  VARVE_ASSIGN_OR_RETURN(MergeSides sides, ReadSidesWithTiers(*main, rows.base(), request.branch));
-  VARVE_RETURN_IF_ERROR(CheckIdOfRef(request.branch_id, *sides.ref));
+  VARVE_ASSIGN_OR_RETURN(MergeSides sides,
+                         ReadSidesWithTiers(*main, rows.base(), request.branch, request.branch_id));
   VARVE_RETURN_IF_ERROR(CheckMergeable(sides, "merge"));
   VARVE_ASSIGN_OR_RETURN(MergePlan plan, PlanMerge(std::move(sides), rows, request));
   VARVE_RETURN_IF_ERROR(CheckConditions(plan, request));
@@ -233,8 +233,8 @@ absl::StatusOr<MergeReport> MergeBranch(Catalog* main, const MergeRequest& reque
 absl::StatusOr<MergeReport> DiffBranch(Catalog* main, MergeRequest request) {
   request.dry_run = true;
   RowTransaction rows(main);
-  VARVE_ASSIGN_OR_RETURN(MergeSides sides, ReadSidesWithTiers(*main, rows.base(), request.branch));
-  VARVE_RETURN_IF_ERROR(CheckIdOfRef(request.branch_id, *sides.ref));
+  VARVE_ASSIGN_OR_RETURN(MergeSides sides,
+                         ReadSidesWithTiers(*main, rows.base(), request.branch, request.branch_id));
   MergeReport report{.head = sides.branch.last_snapshot()};
   absl::Status status = CheckMergeable(sides, "merge");
   if (status.ok()) {

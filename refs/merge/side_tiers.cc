@@ -33,8 +33,9 @@ void PrepareTiersOfBranch(Catalog* main, std::string_view branch) {
 }
 
 absl::StatusOr<MergeSides> ReadSidesWithTiers(const Catalog& main, const ReadView& view,
-                                              std::string_view branch) {
-  VARVE_ASSIGN_OR_RETURN(MergeSides sides, MergeSides::Read(view, branch));
+                                              std::string_view branch,
+                                              std::optional<std::string_view> id) {
+  VARVE_ASSIGN_OR_RETURN(MergeSides sides, MergeSides::Read(view, branch, id));
   if (IsSwitchedOff("differing-files")) return sides;
   for (const std::shared_ptr<Catalog>& open : RefsThatAreOpen(main)) {
     const std::shared_ptr<const CatalogState> state = open->LatestState();

@@ -4,6 +4,7 @@
 // Thread-safety: free functions.
 #pragma once
 
+#include <optional>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -17,6 +18,7 @@ void PrepareTiersOfBranch(Catalog* main, std::string_view branch);
 
 // As MergeSides::Read, of a view of `main`. The sides have tiers if the branch is open.
 absl::StatusOr<MergeSides> ReadSidesWithTiers(const Catalog& main, const ReadView& view,
-                                              std::string_view branch);
+                                              std::string_view branch,
+                                              std::optional<std::string_view> id = {});
 
 }  // namespace varve

@@ -20,7 +20,6 @@
 #include "refs/merge/object_definition.h"
 #include "refs/merge/side_tiers.h"
 #include "refs/open_refs.h"
-#include "refs/ref_id.h"
 #include "relations/ownership.h"
 #include "relations/row_reader.h"
 
@@ -70,9 +69,8 @@ absl::StatusOr<UpdateReport> MergeIntoSuccessor(Catalog* main, const MergeReques
                                                 const Ref& successor) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> target, OpenRef(main, successor.name));
   RowTransaction rows(target.get());
-  VARVE_ASSIGN_OR_RETURN(MergeSides sides,
-                         ReadSidesWithTiers(*main, main->Written(), request.branch));
-  VARVE_RETURN_IF_ERROR(CheckIdOfRef(request.branch_id, *sides.ref));
+  VARVE_ASSIGN_OR_RETURN(MergeSides sides, ReadSidesWithTiers(*main, main->Written(),
+                                                              request.branch, request.branch_id));
   sides.main = rows.base();
   sides.onto = rows.base().last_snapshot();
   sides.keeps_steps =
@@ -123,8 +121,8 @@ absl::StatusOr<UpdateReport> MergeIntoSuccessor(Catalog* main, const MergeReques
 
 absl::StatusOr<UpdateReport> UpdateBranch(Catalog* main, const MergeRequest& request) {
   assert(!request.dry_run && !request.fast_forward_only && !request.expected_head.has_value());
-  VARVE_ASSIGN_OR_RETURN(const MergeSides sides, MergeSides::Read(main->Written(), request.branch));
-  VARVE_RETURN_IF_ERROR(CheckIdOfRef(request.branch_id, *sides.ref));
+  VARVE_ASSIGN_OR_RETURN(const MergeSides sides,
+                         MergeSides::Read(main->Written(), request.branch, request.branch_id));
   VARVE_RETURN_IF_ERROR(CheckMergeable(sides, "update"));
   VARVE_ASSIGN_OR_RETURN(const std::vector<Row> options_then, OptionsOf(sides.fork));
   VARVE_ASSIGN_OR_RETURN(const std::vector<Row> options_now, OptionsOf(sides.main));
