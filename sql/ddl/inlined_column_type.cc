@@ -61,6 +61,16 @@ absl::StatusOr<std::vector<Row>> ReadConverted(const PgQuery__RangeVar& name,
   return rows;
 }
 
+// A function that returns a set would add or remove rows.
+bool HaveSameRows(const std::vector<Row>& before, const std::vector<Row>& after, size_t converted) {
+  return std::ranges::equal(before, after, [converted](const Row& one, const Row& other) {
+    for (size_t i = 0; i < one.size(); ++i) {
+      if (i != converted && one[i] != other[i]) return false;
+    }
+    return true;
+  });
+}
+
 // PostgreSQL evaluates every USING of a statement on the old row, while these run one by one.
 bool ReadsOnly(std::string_view column, const PgQuery__Node& value) {
   return !AnyMessage<PgQuery__ColumnRef>(
@@ -79,8 +89,15 @@ absl::StatusOr<RelationRef> AlterInlinedColumnType(const LakeTable& table,
   assert(command.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType);
   const RelationRef& relation = table.relation();
   const PgQuery__ColumnDef& definition = *command.def->column_def;
-  const size_t place = relation->columns.Find(TextOf(command.name)).value_or(0);
-  if (!IsInlinedRowsRelation(*relation) || !relation->in_payload[place] || relation->declared_key) {
+  const std::optional<size_t> found = relation->columns.Find(TextOf(command.name));
+  if (!found.has_value()) {
+    return MakeError(sqlstate::kUndefinedColumn,
+                     StrCat("column \"", command.name, "\" does not exist"));
+  }
+  const size_t place = *found;
+  if (!IsInlinedRowsRelation(*relation) || !relation->in_payload[place] || relation->declared_key ||
+      !std::ranges::equal(table.columns(), relation->columns.columns(), {}, &ResultColumn::name,
+                          &ColumnSchema::name)) {
     return NotSupported("ALTER COLUMN TYPE, except of a user's column of inlined rows,");
   }
   if (definition.coll_clause != nullptr ||
@@ -92,6 +109,10 @@ absl::StatusOr<RelationRef> AlterInlinedColumnType(const LakeTable& table,
   VARVE_ASSIGN_OR_RETURN(
       const std::vector<Row> rows,
       ReadConverted(name, shown, place, definition.raw_default, context.statement));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<Row> old_rows,
+                         ReadConverted(name, table.columns(), place, nullptr, context.statement));
+  if (!HaveSameRows(old_rows, rows, place))
+    return NotSupported("a USING that changes the set of rows");
   std::vector<ColumnSchema> stored = relation->columns.columns();
   stored[place] = StoredColumn(shown[place], !stored[place].nullable, context);
   RowTransaction& transaction = table.transaction()->rows;

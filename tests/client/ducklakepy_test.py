@@ -60,7 +60,8 @@ class DucklakepyTest(unittest.TestCase):
         inlined = "ducklake_inlined_data_1_1"
         stored = f"SELECT id, day, encode(note, 'hex') FROM {inlined} ORDER BY id"
         before = self.server.sql(stored)
-        for refused in "row_id TYPE int", "day TYPE int USING id", "note TYPE date USING note::text::date":
+        for refused in ("row_id TYPE int", "day TYPE int USING id", "note TYPE date USING note::text::date",
+                        "id TYPE int USING generate_series(2, id)", "id TYPE int USING max(id)", "lost TYPE int"):
             self.assertRaises(psycopg2.Error, self.server.sql, f"ALTER TABLE {inlined} ALTER {refused}")
         self.server.sql(f"""ALTER TABLE {inlined} ALTER day TYPE date USING day::date,
             ALTER note TYPE varchar USING convert_from(note, 'UTF8')""")
