@@ -69,7 +69,7 @@ absl::Status Conversation::HandleParse(std::string_view body) {
     VARVE_ASSIGN_OR_RETURN(const std::vector<sql::StatementRef> statements, session_->Parse(text));
     prepared.statement = statements.front();
   } else if (!IsEmptyStatement(text)) {
-    VARVE_ASSIGN_OR_RETURN(prepared.statement, session_->Prepare(text, types));
+    VARVE_ASSIGN_OR_RETURN(prepared.statement, session_->PrepareAs(name, text, types));
   }
   VARVE_RETURN_IF_ERROR(portals_.AddStatement(name, std::move(prepared)));
   AppendBare('1', out_);

@@ -159,8 +159,8 @@ absl::StatusOr<StatementRef> SessionImplementation::ParseGeneral(std::string_vie
   return statement;
 }
 
-absl::StatusOr<StatementRef> SessionImplementation::Prepare(std::string_view text,
-                                                            std::span<const Oid> parameter_types) {
+absl::StatusOr<StatementRef> SessionImplementation::PrepareAs(
+    std::string_view name, std::string_view text, std::span<const Oid> parameter_types) {
   VARVE_ASSIGN_OR_RETURN(const std::vector<StatementRef> statements, Parse(text));
   if (statements.size() != 1) {
     return MakeError(sqlstate::kSyntaxError,
@@ -182,7 +182,7 @@ absl::StatusOr<StatementRef> SessionImplementation::Prepare(std::string_view tex
   if (is_new) state_.Begin(state_.DefaultTransaction());
   const CancellationScope cancellation = StartTimeout();
   absl::Status status = Describe(std::move(types), prepared.get());
-  if (status.ok() && text == kListingBeforeDeletion) {
+  if (status.ok() && IsListingBeforeDeletion(name, text)) {
     status = CheckMayDeleteLake(*state_.names.database,
                                 {.search_path = state_.settings.Get("search_path").value_or(""),
                                  .user = state_.options.user},

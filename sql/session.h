@@ -131,6 +131,11 @@ class Session {
   // Errors: also those of names and types.
   virtual absl::StatusOr<StatementRef> Prepare(std::string_view text,
                                                std::span<const Oid> parameter_types) = 0;
+  // The same, with the name that the protocol's Parse message gives it.
+  virtual absl::StatusOr<StatementRef> PrepareAs(std::string_view /*name*/, std::string_view text,
+                                                 std::span<const Oid> parameter_types) {
+    return Prepare(text, parameter_types);
+  }
 
   // Begins to run a statement. `parameters` have the physical types of statement->parameters().
   // `is_last`: no statement follows in this message.

@@ -38,7 +38,11 @@ class SessionImplementation : public Session {
 
   absl::StatusOr<std::vector<StatementRef>> Parse(std::string_view text) override;
   absl::StatusOr<StatementRef> Prepare(std::string_view text,
-                                       std::span<const Oid> parameter_types) override;
+                                       std::span<const Oid> parameter_types) override {
+    return PrepareAs("", text, parameter_types);
+  }
+  absl::StatusOr<StatementRef> PrepareAs(std::string_view name, std::string_view text,
+                                         std::span<const Oid> parameter_types) override;
   absl::StatusOr<std::unique_ptr<RunningStatement>> Execute(StatementRef statement, Row parameters,
                                                             bool is_last) override;
   absl::Status EndMessage(const absl::Status& outcome) override;

@@ -11,7 +11,7 @@
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/path_aliases.h"
-#include "objects/object_store.h"
+#include "relations/relative_path.h"
 
 namespace varve {
 namespace {
@@ -51,17 +51,12 @@ absl::StatusOr<std::vector<RowWithPath>> FindNewPaths(const RowTransaction& rows
   return found;
 }
 
-bool IsUrlOfStorage(std::string_view path) {
-  return path.starts_with("file://") || SplitObjectPath(path).has_value();
-}
-
 bool IsLocalClientFile(std::string_view path) {
   return path.starts_with('/') && IsClientFile(path);
 }
 
 absl::Status MakeUrlsAbsolute(RelationId relation, RowTransaction* rows) {
-  VARVE_ASSIGN_OR_RETURN(auto folders,
-                         FindNewPaths(*rows, relation, /*is_relative=*/true, IsUrlOfStorage));
+  VARVE_ASSIGN_OR_RETURN(auto folders, FindNewPaths(*rows, relation, /*is_relative=*/true, IsUrl));
   for (RowWithPath& folder : folders) {
     VARVE_RETURN_IF_ERROR(folder.SetPath(folder.path, /*is_relative=*/false, rows));
   }

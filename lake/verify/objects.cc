@@ -12,6 +12,7 @@
 #include "lake/verify/name_clashes.h"
 #include "lake/verify/object_lifetimes.h"
 #include "lake/verify/predicates.h"
+#include "relations/relative_path.h"
 
 namespace varve {
 namespace {
@@ -49,8 +50,13 @@ class ReuseCheck {
   std::vector<std::string> marks_;  // of the versions of this id so far
 };
 
-void CheckDirectoryPath(VerifyRun* run, const RowReader& row,
-                        std::optional<std::string_view> path) {
+void CheckDirectoryPath(VerifyRun* run, const RowReader& row, std::optional<std::string_view> path,
+                        bool is_relative = false) {
+  if (is_relative && IsUrl(path.value_or(""))) {
+    run->Report(
+        Rule::kPathNotADirectory, row.relation().name, row.Key(),
+        StrCat("the URL '", *path, "' is marked as relative, so DuckDB does not find its files"));
+  }
   if (path.has_value() && !IsDirectoryPath(*path)) {
     run->Report(Rule::kPathNotADirectory, row.relation().name, row.Key(),
                 StrCat("path '", *path, "' does not end in '/'"));
@@ -112,7 +118,9 @@ class ParentsOfSchemas {
 
 absl::Status CheckSchemas(VerifyRun* run, ObjectLifetimes* schemas) {
   const auto open = [&] {
-    return OpenBuiltin(*run, kSchema, {"schema_id", "schema_name", "path", "parent_schema_id"});
+    return OpenBuiltin(
+        *run, kSchema,
+        {"schema_id", "schema_name", "path", "parent_schema_id", "path_is_relative"});
   };
   VARVE_ASSIGN_OR_RETURN(RowReader rows, open());
   NameClashes names;
@@ -122,7 +130,7 @@ absl::Status CheckSchemas(VerifyRun* run, ObjectLifetimes* schemas) {
     const std::optional<int64_t> parent = rows.IntOrNull(3);
     schemas->Add(id, LifetimeOf(rows));
     parents.Add(id, parent, LifetimeOf(rows));
-    CheckDirectoryPath(run, rows, rows.TextOrNull(2));
+    CheckDirectoryPath(run, rows, rows.TextOrNull(2), rows.Bool(4, true));
     names.Add(parent.has_value() ? StrCat(*parent) : "", rows.TextOrNull(1), id, rows);
     VARVE_RETURN_IF_ERROR(rows.Next());
   }
@@ -151,9 +159,9 @@ absl::Status CheckObjects(VerifyRun* run) {
 
   // Tables and views share the names of a schema.
   NameClashes names;
-  VARVE_ASSIGN_OR_RETURN(
-      RowReader tables,
-      OpenBuiltin(*run, kTable, {"table_id", "schema_id", "table_name", "path", "table_uuid"}));
+  VARVE_ASSIGN_OR_RETURN(RowReader tables, OpenBuiltin(*run, kTable,
+                                                       {"table_id", "schema_id", "table_name",
+                                                        "path", "table_uuid", "path_is_relative"}));
   ReuseCheck table_ids;
   while (tables.valid()) {
     const Datum uuid = tables.value(4);
@@ -161,7 +169,7 @@ absl::Status CheckObjects(VerifyRun* run) {
                     uuid.is_null() ? std::string(tables.TextOrNull(3).value_or(""))
                                    : ToText(TypeKind::kUuid, uuid));
     CheckInsideParent(run, tables, "schema", tables.IntOrNull(1), schemas);
-    CheckDirectoryPath(run, tables, tables.TextOrNull(3));
+    CheckDirectoryPath(run, tables, tables.TextOrNull(3), tables.Bool(5, true));
     names.Add(StrCat(tables.IntOrNull(1).value_or(-1)), tables.TextOrNull(2), *tables.IntOrNull(0),
               tables);
     VARVE_RETURN_IF_ERROR(tables.Next());

@@ -47,9 +47,7 @@ void ReportEnded(VerifyRun* run, const std::map<int64_t, EndedRows>& tables) {
                ended.first.id),
         StrCat(KindOf(ended.first), ended.first.id, " has ended, and another row names its file",
                ended.count == 1 ? "" : StrCat("; likewise ", ended.count - 1, " more"),
-               ": Varve, and an export to PostgreSQL or SQLite, keep the file for both. In any "
-               "other copy "
-               "of the catalog, a client that expires the snapshots of one deletes it"));
+               ". This is normal after a restore, and the file is kept for both"));
   }
 }
 

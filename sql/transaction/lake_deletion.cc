@@ -24,6 +24,11 @@ absl::Status CheckMayDropLake(const LakeTransaction& lake) {
 
 }  // namespace
 
+bool IsListingBeforeDeletion(std::string_view name, std::string_view text) {
+  return (name.starts_with("sqlx_") || name.starts_with("PGBOUNCER_")) &&
+         text == "SELECT tablename FROM pg_tables WHERE schemaname = current_schema()";
+}
+
 absl::Status CheckMayDeleteLake(const Database& database, const LakeChoice& choice,
                                 SessionTransaction* transaction) {
   const absl::StatusOr<LakeRef> chosen = ChooseLake(database, choice);

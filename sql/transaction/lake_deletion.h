@@ -12,9 +12,8 @@
 
 namespace varve::sql {
 
-// As that client prepares it.
-inline constexpr std::string_view kListingBeforeDeletion =
-    "SELECT tablename FROM pg_tables WHERE schemaname = current_schema()";
+// Whether a prepared statement is that listing, by that client's driver or through PgBouncer.
+bool IsListingBeforeDeletion(std::string_view name, std::string_view text);
 
 // Errors: 55000 if the transaction could not drop the chosen lake.
 absl::Status CheckMayDeleteLake(const Database& database, const LakeChoice& choice,

@@ -102,6 +102,22 @@ class SdkTest(unittest.TestCase):
         self.sdk("connect().delete_orphaned_files(cleanup_all=True)")
         self.assertEqual(self.duck("SELECT sum(id)::INT FROM own", "lake@b"), [(1225,)])
 
+    def test_verify_finds_a_url_that_is_stored_as_relative(self):
+        self.server = self.enterContext(Server("--guard=off"))  # stores what PostgreSQL would
+        self.sdk(f"""create('lake').create_table('own', {{'id': ducklake.Int64(), 'day': ducklake.Date()}},
+                         data_path='{self.server.data_path()}/own/').write_polars(rows(range(50)))""")
+        self.assertRaisesRegex(Exception, "marked as relative", self.server.varve, "verify")
+        self.server.sql("UPDATE ducklake_table SET path_is_relative = false")
+        self.server.varve("verify", "--files")
+        self.assertEqual(self.duck("SELECT sum(id)::INT FROM own"), [(1225,)])
+
+    def test_another_client_may_send_the_query_that_precedes_a_deletion(self):
+        self.server.varve("branch", "create", "b")
+        self.assertIn(["ducklake_table"], self.sdk("""
+            import psycopg
+            query = "SELECT tablename FROM pg_tables WHERE schemaname = current_schema()"
+            result = psycopg.connect(url("lake")).execute(query, prepare=True).fetchall()"""))
+
     def test_files_are_deleted_only_with_a_lake_that_can_be_dropped(self):
         self.sdk("connect().table('t').write_polars(rows(range(50)))")
         self.server.varve("branch", "create", "b")
