@@ -115,6 +115,10 @@ absl::StatusOr<Report> RunBranchDiff(const Call& call, const Context& context, C
     row.push_back(diff.state);
     row.push_back(object.columns);
   }
+  if (changed > 0 && !diff.has_conflicts()) {
+    report.conclusion.push_back(
+        StrCat("to merge only what you have seen here, pass --expect-state=", diff.state));
+  }
   return report;
 }
 

@@ -96,9 +96,11 @@ absl::Status AddDefinitions(const ReadView& view, FactsByObject* facts) {
   VARVE_ASSIGN_OR_RETURN(const auto columns, ListColumns(view, ""));
   for (const ColumnListing& column : columns) {
     const std::string value = column.default_value.value_or("NULL");  // DuckLake stores both alike
+    // DuckDB stores an added field as NOT NULL, and enforces that only of top-level columns.
+    const bool is_nullable = column.is_nested || column.nullable.value_or(true);
     (*facts)[GoldenName(column.schema, column.table)].push_back(
         StrCat("column ", GoldenWord(column.name, "_."), " ", GoldenWord(column.type, "_(), "),
-               column.nullable.value_or(true) ? "" : " not null",
+               is_nullable ? "" : " not null",
                value == "NULL" ? "" : " default " + QuoteOnOneLine(value)));
   }
   VARVE_ASSIGN_OR_RETURN(const auto views, ListViews(view, ""));

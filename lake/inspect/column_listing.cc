@@ -87,7 +87,8 @@ void AppendColumns(const ColumnsByParent& columns, int64_t parent, std::string_v
                     .name = name,
                     .type = ComposedType(columns, column),
                     .nullable = column.nullable,
-                    .default_value = column.default_value});
+                    .default_value = column.default_value,
+                    .is_nested = parent != kNoParent});
     AppendColumns(columns, column.id, name, table, out);
   }
 }

@@ -68,6 +68,7 @@ struct ColumnListing {
   std::string type;  // children included: "struct(lat float64, lon float64)"
   std::optional<bool> nullable;
   std::optional<std::string> default_value;
+  bool is_nested = false;
 };
 
 // A remark on a table, a view, or a column of either. Those of schemas and macros are not listed:

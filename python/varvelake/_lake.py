@@ -167,7 +167,7 @@ class Branch(Lake):
         handles = [one for one in self._parent._children if one._address.parameters["dbname"] == database]
         if any(one._is_in_transaction() for one in handles):
             raise Refused(f"branch {self.name!r} was not merged: a connection has an uncommitted transaction "
-                          "or an unread result")
+                          "or an unread result; commit it, or close its cursor")
         report = self.merge(self.name, strict=self._strict)
         self._is_gone = True
         self.close()

@@ -73,6 +73,14 @@ TEST_F(ChangeSummaryTest, TablesGrowSnapshotBySnapshot) {
   EXPECT_EQ(few->back().snapshot, 12U);
 }
 
+TEST_F(ChangeSummaryTest, DeletesEndWithTheirDataFile) {
+  catalog_ = OpenBroken({.edits = {"= data_file data_file_id=0 : end_snapshot=6"}}, dir_ / "ended");
+  const auto history = TableHistory(*catalog_->At(6), /*table_id=*/2, /*most=*/100);
+  ASSERT_TRUE(history.ok()) << history.status();
+  EXPECT_EQ(history->back().rows, 50);
+  EXPECT_EQ(history->back().deletes, 0);
+}
+
 TEST_F(ChangeSummaryTest, ATimelineKeepsItsEnds) {
   uint64_t count = 0;
   const absl::StatusOr<std::vector<TimelinePoint>> timeline =

@@ -30,6 +30,13 @@ def test_the_text_and_a_difference(lake):
     assert str(mismatch.value) == "--- g\n+++ the lake\n- main.t: 100 rows\n+ main.t: 101 rows\n"
 
 
+def test_an_added_field_has_the_text_of_a_declared_one(lake):
+    lake.duckdb().sql("CREATE TABLE u (s STRUCT(a INT, b INT))")
+    declared = lake.golden()
+    lake.duckdb().sql("CREATE OR REPLACE TABLE u (s STRUCT(a INT)); ALTER TABLE u ADD s.b INT")
+    assert lake.golden() == declared
+
+
 def test_every_change_shows(lake):
     for change in CHANGES.split(";"):
         Path("g").write_text(lake.golden())

@@ -155,6 +155,10 @@ def test_errors_are_typed(lake, tmp_path):
     with pytest.raises(varvelake.NotFound):
         varvelake.open("typo.varve")
     assert list(tmp_path.glob("typo*")) == []
+    with pytest.raises(varvelake.InvalidArgument):
+        varvelake.open("failed.varve", data_path="failed", no_such_flag=True)
+    with pytest.raises(varvelake.NotFound, match="data_path"):
+        varvelake.open("failed.varve")
     with pytest.raises(varvelake.NotFound):
         lake.restore("--all", to=0)
     with pytest.raises(varvelake.InvalidArgument):
