@@ -252,6 +252,7 @@ absl::StatusOr<ImportSummary> ImportCatalog(std::string_view from, const std::st
     return WithAllFaults(summary.status(), *source, options);
   }
   VARVE_RETURN_IF_ERROR(summary.status());
+  summary->source_schema = source->metadata_schema();
   MakeColumns(*source, path, options, &*summary);
   return summary;
 }

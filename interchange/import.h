@@ -76,6 +76,7 @@ struct ImportSummary {
   std::vector<SourceObject> definitions;
   std::vector<SourceObject> left_behind;
   std::vector<std::string> warnings;  // what was assumed about the source
+  std::string source_schema;          // of the lake there; empty: the default one
 };
 
 // Imports what `from` names (location.h) into a new catalog at `path`. Errors: InvalidArgument for

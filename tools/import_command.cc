@@ -18,12 +18,14 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog.h"
+#include "catalog/catalog_set.h"
 #include "interchange/location.h"
 #include "lake/verify/verify.h"
 #include "objects/object_store.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/import_definitions.h"
+#include "tools/import_schema.h"
 #include "tools/lake_reports.h"
 #include "tools/progress.h"
 #include "tools/store_copy.h"
@@ -31,6 +33,7 @@
 
 DEFINE_bool(keep_anomalies, false, "take rows that clash with others");
 DEFINE_bool(lake_only, false, "leave other tables and views behind");
+DEFINE_string(to_schema, "", "the METADATA_SCHEMA of the new lake");
 DEFINE_bool(heal, false, "mend what is broken");
 DEFINE_string(choose, "", "what a person decided");
 
@@ -151,12 +154,19 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
   ImportSummary summary;
   std::vector<std::string> defined;
   std::string warning;
-  const absl::Status made = MakeCatalogAt(given, [&](const std::string& path) -> absl::Status {
+  const std::string schema = FLAGS_to_schema.empty() ? std::string(kPublicSchema) : FLAGS_to_schema;
+  const auto import = [&](const std::string& database, const std::string& path) -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(summary, ImportCatalog(FLAGS_from, path, options));
-    defined = CreateDefinitions(path, summary.definitions, &summary.left_behind);
+    for (SourceObject& definition : summary.definitions) {
+      definition.statements.insert(definition.statements.begin(),
+                                   "SET LOCAL search_path = " + QuoteSqlName(schema));
+    }
+    defined = CreateDefinitions(database, summary.definitions, &summary.left_behind);
     if (FLAGS_from.starts_with("csv:") && !FLAGS_heal) warning = WarningOfErrorsIn(path);
     return absl::OkStatus();
-  });
+  };
+  const absl::Status made = MakeCatalogAt(
+      given, [&](const std::string& path) { return ImportIntoSchema(path, schema, import); });
   if (!made.ok()) {
     return RestartWithNewerDuckDb(made);
   }
@@ -172,6 +182,11 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
                  WithThousands(summary.load.anomalies).c_str());
   }
   PrintOtherObjects(summary, defined);
+  if (FLAGS_to_schema.empty() && !summary.source_schema.empty()) {
+    summary.warnings.push_back(StrCat(
+        "the lake has moved from schema ", QuoteSqlName(summary.source_schema),
+        " to public. Change the clients' METADATA_SCHEMA, or import again with --to-schema"));
+  }
   for (const std::string& assumption : summary.warnings) {
     std::fprintf(stderr, "warning: %s\n", assumption.c_str());
   }
@@ -205,6 +220,8 @@ Command ImportCommand() {
           "Other tables and views are copied where possible; the rest is listed as left behind.",
       .flags = {kCatalogFlag,
                 {"from", "SOURCE", "the catalog to import"},
+                {"to_schema", "NAME",
+                 "the lake's METADATA_SCHEMA in the new catalog; default: public"},
                 {"heal", "", "repair inconsistent rows; see 'varve heal'"},
                 {"choose", "QUESTION=ANSWER,…", "resolve the repairs listed as 'to decide'"},
                 {"lake_only", "", "leave the source's other tables and views behind"},

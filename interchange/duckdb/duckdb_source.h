@@ -22,6 +22,7 @@ class DuckDbSource : public SourceDatabase {
   static std::string NewerLibraryFor(const absl::Status& refusal);
 
   const std::string& name() const override { return name_; }
+  std::string metadata_schema() const override { return schema_ == "main" ? "" : schema_; }
   absl::Status Read(const SourceTable& table, RowVisitor visitor) override;
   std::string_view line_noun() const override { return "row"; }
 

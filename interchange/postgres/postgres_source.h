@@ -21,6 +21,7 @@ class PostgresSource : public SourceDatabase {
                                                               const std::string& schema);
 
   const std::string& name() const override { return name_; }
+  std::string metadata_schema() const override { return schema_ == "public" ? "" : schema_; }
   absl::Status Read(const SourceTable& table, RowVisitor visitor) override;
   std::string_view line_noun() const override { return "row"; }
   uint64_t bytes_read() const override { return bytes_read_; }

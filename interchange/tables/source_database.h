@@ -41,6 +41,8 @@ class SourceDatabase : public CatalogSource {
   const std::vector<SourceObject>& objects() const { return objects_; }
   // What was assumed about the source, for the user to check.
   const std::vector<std::string>& warnings() const { return warnings_; }
+  // The METADATA_SCHEMA that its clients name; empty: they need none.
+  virtual std::string metadata_schema() const { return ""; }
 
  protected:
   // Files the table under tables() or user_tables(), by its name.

@@ -236,8 +236,7 @@ absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const R
   VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view, lineage));
   VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
   const bool has_records = found.own.has_value() || !found.others.empty();
-  if (lineage.awaits_adoption() &&
-      (has_records || (!lineage.is_import() && OpenLakeFolder(view).ok()))) {
+  if (lineage.awaits_adoption() && (has_records || OpenLakeFolder(view).ok())) {
     file.NoteCopy(main).IgnoreError();  // a rehearsal may only read there
   }
   if (found.own.has_value()) return found;

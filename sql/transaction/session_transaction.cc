@@ -16,6 +16,7 @@
 #include "maintenance/dated_deletes.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/dump_session.h"
+#include "sql/transaction/second_lake.h"
 #include "sql/transaction/serializable_commit.h"
 #include "sql/transaction/unique_keys.h"
 #include "sql/values/sql_error.h"
@@ -374,6 +375,8 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDel
   if (is_restoring_) {
     VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));
     if (is_piece) pending.origin = CommitOrigin::kDump;
+  } else if (CorrectsCommits(guard_)) {
+    VARVE_RETURN_IF_ERROR(CheckIsNoSecondLake(*database_, *lake->lake, lake->rows));
   }
   if (caller_ != nullptr && !caller_->user.empty()) {
     pending.permitted = &lake->permitted;
