@@ -15,6 +15,7 @@
 #include "lake/lost_ids.h"
 #include "maintenance/dated_deletes.h"
 #include "sql/syntax/nodes.h"
+#include "sql/tables/system/system_tables.h"
 #include "sql/transaction/dump_session.h"
 #include "sql/transaction/second_lake.h"
 #include "sql/transaction/serializable_commit.h"
@@ -279,6 +280,8 @@ absl::Status SessionTransaction::CreateSchema(std::string_view schema) {
       transaction->is_dropped = false;
       return absl::OkStatus();
     }
+  }
+  if (lake != nullptr || schema == kPgCatalog || schema == kInformationSchema) {
     return MakeError(sqlstate::kDuplicateSchema, StrCat("schema \"", schema, "\" already exists"));
   }
   if (caller_ != nullptr && !caller_->may_create_schemas()) {
