@@ -14,6 +14,7 @@
 #include "catalog/ref_state.h"
 #include "columnar/io_status.h"
 #include "relations/relation_directory.h"
+#include "store/checked_file_system.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -93,7 +94,7 @@ absl::StatusOr<proto::ColumnarManifest> ReadManifest(const CatalogState& state) 
 ColumnarTier::ColumnarTier(std::shared_ptr<rocksdb::FileSystem> file_system,
                            std::string catalog_path)
     : file_system_(file_system != nullptr ? std::move(file_system)
-                                          : rocksdb::FileSystem::Default()),
+                                          : CheckedEnvironment()->GetFileSystem()),
       catalog_path_(std::move(catalog_path)),
       place_{.file_system = file_system_.get(),
              .directory = StrCat(catalog_path_, "/", kColumnarDirectory),

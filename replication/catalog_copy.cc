@@ -17,6 +17,7 @@
 #include "catalog/lost_commits.h"
 #include "replication/set_aside.h"
 #include "replication/writer_sign.h"
+#include "store/open_stores.h"
 #include "store/store_health.h"
 #include "store/undo_records.h"
 
@@ -320,7 +321,7 @@ bool CatalogCopy::has_to_reopen() const {
   if (catalog()->store().CheckWritable().ok()) {
     return link_->replica.is_left_behind();
   }
-  return CheckRoomToReopen(options_.directory).ok();
+  return CheckStoreIsInPlace(options_.directory).ok() && CheckRoomToReopen(options_.directory).ok();
 }
 
 // --- Following ---

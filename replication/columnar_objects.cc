@@ -17,6 +17,7 @@
 #include "columnar/format.h"
 #include "objects/together.h"
 #include "replication/shared_log.h"
+#include "store/checked_file_system.h"
 #include "store/durable_file.h"
 #include "tiers/columnar_set.h"
 
@@ -188,7 +189,7 @@ class ColumnarObjects::File : public rocksdb::FSRandomAccessFile {
 };
 
 ColumnarObjects::ColumnarObjects(std::shared_ptr<ObjectStore> store, ObjectCacheOptions cache)
-    : FileSystemWrapper(rocksdb::FileSystem::Default()),
+    : FileSystemWrapper(CheckedEnvironment()->GetFileSystem()),
       source_(std::make_shared<Source>(std::move(store), std::move(cache))) {}
 
 ObjectCache& ColumnarObjects::cache() const {

@@ -17,6 +17,7 @@
 #include "catalog/upkeep/background_work.h"
 #include "server/jobs.h"
 #include "store/durable_file.h"
+#include "store/open_stores.h"
 #include "store/store_health.h"
 
 namespace varve {
@@ -82,6 +83,7 @@ void LogChanges(const std::string& lake, const LakeFaults& before, const LakeFau
 
 // Opening would fail otherwise, and end the reads that still work.
 absl::Status CheckCanWriteIn(const std::string& path) {
+  VARVE_RETURN_IF_ERROR(CheckStoreIsInPlace(path));
   const std::string probe = StrCat(path, "/", kRowsDirectory, "/PROBE");
   absl::Status written = WriteDurableFile(probe, "probe");
   ::unlink(probe.c_str());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "store/open_stores.h"
 #include "store/table_check.h"
 
 namespace varve {
@@ -26,6 +27,37 @@ class CheckedFileSystem : public rocksdb::FileSystemWrapper {
       }
     }
     return rocksdb::FileSystemWrapper::NewRandomAccessFile(name, options, file, context);
+  }
+
+  rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                    rocksdb::IODebugContext* context) override {
+    return IfInPlace(name, [&] { return target()->NewWritableFile(name, options, file, context); });
+  }
+
+  rocksdb::IOStatus ReopenWritableFile(const std::string& name, const rocksdb::FileOptions& options,
+                                       std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                       rocksdb::IODebugContext* context) override {
+    return IfInPlace(name,
+                     [&] { return target()->ReopenWritableFile(name, options, file, context); });
+  }
+
+  rocksdb::IOStatus RenameFile(const std::string& from, const std::string& to,
+                               const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* context) override {
+    return IfInPlace(to, [&] { return target()->RenameFile(from, to, options, context); });
+  }
+
+  rocksdb::IOStatus DeleteFile(const std::string& name, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* context) override {
+    return IfInPlace(name, [&] { return target()->DeleteFile(name, options, context); });
+  }
+
+ private:
+  template <typename Change>
+  static rocksdb::IOStatus IfInPlace(const std::string& name, const Change& change) {
+    const absl::Status status = CheckStoreIsInPlace(name);
+    return status.ok() ? change() : rocksdb::IOStatus::IOError(std::string(MessageOf(status)));
   }
 };
 

@@ -431,6 +431,7 @@ absl::Status RowStore::SetFormat(uint32_t format) {
   if (format_ == format) {
     return absl::OkStatus();
   }
+  VARVE_RETURN_IF_ERROR(CheckStoreIsInPlace(path_));
   format_ = 0;
   const std::string file = StrCat(path_, "/", kIdentityFile);
   const std::string working = StrCat(file, ".new");
@@ -485,6 +486,7 @@ absl::StatusOr<std::optional<std::string>> StoreSnapshot::GetDefault(std::string
 }
 
 absl::Status RowStore::CheckWritable() const {
+  VARVE_RETURN_IF_ERROR(CheckStoreIsInPlace(path_));
   const std::lock_guard<std::mutex> lock(write_error_mutex_);
   if (write_error_.ok()) {
     return absl::OkStatus();

@@ -19,6 +19,7 @@
 #include "lake/inspect/table_history.h"
 #include "lake/retract/abandoned_commits.h"
 #include "store/durable_file.h"
+#include "store/open_stores.h"
 #include "store/refs/ref_batches.h"
 
 namespace varve {
@@ -69,6 +70,7 @@ DoubtRecord ReadDoubtRecord(const Catalog& catalog) {
 absl::Status WriteDoubtRecord(const Catalog& catalog, const DoubtRecord& record, bool syncs) {
   const std::string text = TextOfDoubtRecord(record);
   const std::string path = DoubtRecordPath(catalog);
+  VARVE_RETURN_IF_ERROR(CheckStoreIsInPlace(path));
   if (syncs) return WriteDurableFile(path, text);
   const std::string next = path + ".next";
   const bool is_written = static_cast<bool>((std::ofstream(next) << text).flush());
@@ -79,6 +81,7 @@ absl::Status WriteDoubtRecord(const Catalog& catalog, const DoubtRecord& record,
 
 void RemoveRecordsOfDroppedBranches(const Catalog& main) {
   assert(main.main() == nullptr);
+  if (!CheckStoreIsInPlace(main.path()).ok()) return;
   const std::set<std::string> kept = DoubtRecordNamesOf(*main.LatestState());
   std::error_code ignored;  // a record that stays does no harm
   for (std::filesystem::directory_iterator entry(main.path(), ignored), end; entry != end;

@@ -63,6 +63,8 @@ def admit(listener: socket.socket, server: Server) -> socket.socket | None:
 
 
 def supervise(listener: socket.socket, command: list[str]) -> None:
+    catalog = command[1]
+    original = f"/proc/self/fd/{os.open(catalog, os.O_PATH)}"
     server = Server(*command)
     if not server.is_ready:
         admit(listener, server)
@@ -86,6 +88,8 @@ def supervise(listener: socket.socket, command: list[str]) -> None:
         elif not os.read(event.fd, 4096):  # the server has ended under its clients
             selector.unregister(event.fd)
             server.stop()
+            if not os.path.exists(catalog) or not os.path.samefile(catalog, original):
+                return
             server = Server(*command)
             selector.register(server.output, selectors.EVENT_READ)
 
