@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 import uuid
 from urllib.parse import unquote, urlsplit
 
@@ -31,6 +32,8 @@ class Address:
                      "password": parts.password, "dbname": parts.path[1:] or "lake"}
             given.update((name, value) for name, value in (pair.split("=") for pair in parts.query.split("&") if pair))
             if parts.scheme not in ("postgresql", "postgres") or not all(map(str.isidentifier, given)):
+                raise ValueError
+            if re.match(r"\s*\w+\s*=", url):  # libpq's other form
                 raise ValueError
         except ValueError:
             raise InvalidArgument("expected postgresql://[USER[:PASSWORD]@]HOST[:PORT][/LAKE][?NAME=VALUE]") from None

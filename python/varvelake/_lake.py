@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 from collections.abc import Sequence
+from datetime import datetime, timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -75,11 +76,16 @@ class Lake:
         connection.execute(self._address.attach_statements(name, None))
         return connection
 
-    def branch(self, name: str, *, strict: bool = True, replace: bool = False, lifetime: str | None = None) -> Branch:
+    def branch(self, name: str, *, strict: bool = True, replace: bool = False,
+               lifetime: timedelta | str | None = None) -> Branch:
         """Creates a branch. As a `with` block, it is merged into main on success and kept on an error."""
         if self._address.is_of_ref():
             raise Refused("branch from main: the merge of a nested branch would publish its parent's changes too")
-        [created] = self.run("branch", "create", name, replace=replace, for_=lifetime)
+        try:
+            [created] = self.run("branch", "create", name, replace=replace, for_=lifetime)
+        except Error as error:
+            message = str(error).replace(" --replace", " replace=True").replace("--for=", "lifetime=")
+            raise type(error)(message) from None
         return Branch(self._address.of_ref(name, created["id"]), self, name, strict)
 
     def ref(self, name: str) -> Lake:
@@ -97,12 +103,13 @@ class Lake:
         except Refused as refusal:
             report = rows_of(self._call("merge", [name], strict=strict, dry_run=True, format="json").stdout)
             if objects := {row["object"]: row["conflict"] for row in report if row["conflict"]}:
-                raise Conflict(str(refusal), objects) from None
+                advice = f"\nMerges are strict by default; merge({name!r}, strict=False) keeps the rows of both."
+                raise Conflict(str(refusal) + advice * ("--strict" in str(refusal)), objects) from None
             raise
 
-    def restore(self, name: str, *, to: int) -> None:
-        """Gives a table, view or macro its state of an earlier snapshot, as a new snapshot."""
-        self._call("restore", [name], to=to)
+    def restore(self, name: str, *, to: int | datetime) -> None:
+        """Gives a table, view or macro its state of an earlier snapshot or time, as a new snapshot."""
+        self._call("restore", [name], **{"to_time" if isinstance(to, datetime) else "to": to})
 
     def run(self, command: str, /, *arguments: object, **flags: object) -> Rows:
         """Runs a command that takes --server and --format, and returns its rows. Findings are an Error."""
@@ -197,8 +204,10 @@ def attached(lake: Lake, data_path: str | None) -> Lake:
             lake._call("log", [], limit=1)
         else:
             lake._connect(data_path)
-    except BaseException:
+    except BaseException as error:
         lake.close()
+        if "OVERRIDE_DATA_PATH" in str(error):
+            error.args = (f"{error}\nIf the files have moved, omit data_path and run('relocate', {data_path!r}).",)
         raise
     return lake
 
@@ -211,10 +220,11 @@ def open(path: PathName, data_path: PathName | None = None, *, metadata_schema: 
     if data_path is None and is_missing(catalog):
         raise NotFound(f"there is no lake at {catalog}; pass data_path to create one")
     catalog.parent.mkdir(parents=True, exist_ok=True)
+    flags = _program.flags_of(server_flags)
     with turn_to_open(catalog):
         if is_missing(catalog):
-            create(catalog)
-        server = LocalServer(catalog, _program.flags_of(server_flags))
+            create(catalog, flags)
+        server = LocalServer(catalog, flags)
         return attached(Lake(Address(server.parameters, metadata_schema), server), data_path)
 
 

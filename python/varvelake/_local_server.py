@@ -65,9 +65,9 @@ def is_missing(catalog: Path) -> bool:
     return not catalog.exists() or (catalog.is_dir() and not any(catalog.iterdir()))
 
 
-def create(catalog: Path) -> None:
+def create(catalog: Path, flags: list[str]) -> None:
     """A catalog without a lake, which other users cannot read. The names of the sockets need its final inode."""
-    with subprocess.Popen([PROGRAM, "serve", f"--catalog={catalog}", "--listen=none"], umask=0o077,
+    with subprocess.Popen([PROGRAM, "serve", f"--catalog={catalog}", "--listen=none", *flags], umask=0o077,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                           preexec_fn=_supervisor.stop_with_parent) as server:
         assert server.stdout is not None

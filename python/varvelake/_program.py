@@ -5,6 +5,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
+from datetime import date, datetime, time
 from pathlib import Path
 
 from ._errors import FINDINGS, error_of
@@ -12,10 +13,18 @@ from ._errors import FINDINGS, error_of
 PROGRAM = Path(__file__).resolve().parent / "bin" / "varve"
 
 
+def text_of(value: object) -> str:
+    """A time without a zone is local, as in Python and DuckDB. The program would take it for UTC."""
+    if isinstance(value, date):
+        moment = datetime.combine(value, value.timetz() if isinstance(value, datetime) else time())
+        return str(moment.astimezone())
+    return str(value)
+
+
 def flags_of(options: Mapping[str, object]) -> list[str]:
     """dry_run=True is --dry-run, and from_="b" is --from=b. None leaves a flag out."""
     return ["--" + name.rstrip("_").replace("_", "-")
-            + ("" if value is True else "=false" if value is False else f"={value}")
+            + ("" if value is True else "=false" if value is False else f"={text_of(value)}")
             for name, value in sorted(options.items()) if value is not None]
 
 
@@ -23,8 +32,9 @@ def run(command: str, arguments: Sequence[object], options: Mapping[str, object]
         password: str | None = None) -> subprocess.CompletedProcess[str]:
     """Raises the command's error, unless it has only reported findings."""
     environment = dict(os.environ) | ({} if password is None else {"PGPASSWORD": password})
-    done = subprocess.run([str(PROGRAM), command, *flags_of(options), "--", *map(str, arguments)], env=environment,
-                          stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="surrogateescape")
+    done = subprocess.run([str(PROGRAM), command, *flags_of(options), "--", *map(text_of, arguments)],
+                          env=environment, stdin=subprocess.DEVNULL, capture_output=True,
+                          encoding="utf-8", errors="surrogateescape")
     if done.returncode not in (0, FINDINGS):
         raise error_of(done.returncode, done.stderr)
     return done

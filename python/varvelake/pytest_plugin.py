@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 
 import pytest  # type: ignore[import]
 
+from ._errors import NotFound
 from ._lake import Lake, PathName, connect, open
 
 
@@ -23,7 +24,10 @@ def varve_lake(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFac
         folder = tmp_path_factory.mktemp("varve")
         lake = open(folder / "lake.varve", data_path=folder / "data")
     else:
-        lake = connect(place) if re.match(r"\w+://|[^/]+:\d+(/|$)", place) else open(place)
+        try:
+            lake = connect(place) if re.match(r"\w+://|[^/]+:\d+(/|$)", place) else open(place)
+        except NotFound as error:
+            raise NotFound(f"--varve-lake: {str(error).partition('; pass data_path')[0]}") from None
     with lake:
         yield lake
 

@@ -1,10 +1,12 @@
 """Branch blocks, errors, and texts that must stay texts."""
 
 import contextlib
+import datetime
 import pickle
 import re
 import subprocess
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
 
@@ -151,12 +153,30 @@ def test_a_closed_connection_is_replaced_while_the_lake_is_open(lake):
         lake.duckdb()
 
 
+def test_a_naive_time_is_local(lake, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("TZ", "JST-9")
+        time.tzset()
+        before = datetime.datetime.now()
+        lake.duckdb().sql("DELETE FROM t")
+        lake.restore("t", to=before)
+    time.tzset()
+    assert count(lake) == 100
+
+
 def test_errors_are_typed(lake, tmp_path):
     with pytest.raises(varvelake.NotFound):
         varvelake.open("typo.varve")
     assert list(tmp_path.glob("typo*")) == []
     with pytest.raises(varvelake.InvalidArgument):
         varvelake.open("failed.varve", data_path="failed", no_such_flag=True)
+    assert not (tmp_path / "failed.varve").exists()
+    with pytest.raises(duckdb.Error):
+        varvelake.open("failed.varve", data_path="failed", metadata_schema="pg_catalog")
+    with pytest.raises(varvelake.InvalidArgument):
+        varvelake.connect(lake.conninfo)
+    with pytest.raises(varvelake.InvalidArgument, match="lifetime=60"):
+        lake.branch("b", lifetime=60)
     with pytest.raises(varvelake.NotFound, match="data_path"):
         varvelake.open("failed.varve")
     with pytest.raises(varvelake.NotFound):
@@ -165,7 +185,7 @@ def test_errors_are_typed(lake, tmp_path):
         lake.branch(ODD)
     with pytest.raises(varvelake.InvalidArgument):
         varvelake.connect("http://127.0.0.1")
-    with pytest.raises(duckdb.Error, match="DATA_PATH"):
+    with pytest.raises(duckdb.Error, match="relocate"):
         varvelake.open("lake.varve", data_path="other")
 
 
