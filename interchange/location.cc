@@ -96,6 +96,12 @@ absl::StatusOr<std::unique_ptr<SourceDatabase>> OpenSourceDatabase(std::string_v
   return absl::InternalError("no such kind of source");
 }
 
+std::optional<std::string> WithDefaultSchema(std::string_view spec, std::string_view schema) {
+  const absl::StatusOr<Location> parsed = ParseLocation(spec);
+  if (!parsed.ok() || parsed->kind != Location::Kind::kPostgres) return std::nullopt;
+  return parsed->schema.empty() ? StrCat(spec, "?schema=", schema) : std::string(spec);
+}
+
 std::string NewerDuckDbLibraryFor([[maybe_unused]] const absl::Status& refusal) {
 #ifdef VARVE_HAS_DUCKDB
   return DuckDbSource::NewerLibraryFor(refusal);

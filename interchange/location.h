@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -25,6 +26,9 @@ absl::StatusOr<std::unique_ptr<SourceDatabase>> OpenSourceDatabase(std::string_v
 // If OpenSource failed because the loaded DuckDB cannot read a file: the path of libduckdb-2.so
 // beside that library. Empty for other errors, and if it is not there.
 std::string NewerDuckDbLibraryFor(const absl::Status& refusal);
+
+// The target with this schema, unless it names one itself; nullopt: such a target has no schemas.
+std::optional<std::string> WithDefaultSchema(std::string_view spec, std::string_view schema);
 
 // Opens a place of the same forms for a catalog of a version of DuckLake, which says how inlined
 // values are stored. `dialect`: of CSV files.

@@ -15,8 +15,10 @@
 #include "catalog/ref_state.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
+#include "tools/new_database.h"
 #include "tools/operation_command.h"
 #include "tools/progress.h"
+#include "tools/schema_flag.h"
 #include "tools/store_copy.h"
 
 namespace varve {
@@ -61,10 +63,13 @@ absl::Status Clone(const std::string& path, std::optional<ClonedBranch>* branch)
     progress.Update(what, 0, 0, rows);
   };
   absl::StatusOr<CloneSummary> summary;
+  const auto clone = [&](const std::string& /*database*/, const std::string& directory) {
+    summary = CloneCatalog(catalog->Current(), directory, options);
+    return summary.status();
+  };
   VARVE_RETURN_IF_ERROR(IfFilesAreThere(catalog->Current(), [&] {
     const absl::Status made = MakeCatalogAt(path, [&](const std::string& directory) {
-      summary = CloneCatalog(catalog->Current(), directory, options);
-      return summary.status();
+      return MakeDatabase(directory, SelectedSchema(), clone);
     });
     progress.Clear();
     return absl::IsInvalidArgument(made) ? AsUsageError(made) : made;

@@ -11,15 +11,18 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
+#include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_view.h"
 #include "catalog/lineage.h"
 #include "catalog/upkeep/file_paths.h"
 #include "interchange/csv/csv_target.h"
+#include "interchange/location.h"
 #include "maintenance/delete_lister.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/progress.h"
+#include "tools/schema_flag.h"
 #include "tools/store_copy.h"
 
 DEFINE_string(for, "", "who reads the export");
@@ -97,7 +100,10 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
   DeleteLister lister(catalog.get(), view, kThisProgram);
   options.read_deletes = [&](int64_t table, int64_t file) { return lister.List(table, file); };
 #endif
-  const absl::StatusOr<ExportSummary> summary = ExportCatalog(view, FLAGS_to, options);
+  const std::optional<std::string> in_schema =
+      SelectedSchema() == kPublicSchema ? FLAGS_to : WithDefaultSchema(FLAGS_to, SelectedSchema());
+  const absl::StatusOr<ExportSummary> summary =
+      ExportCatalog(view, in_schema.value_or(FLAGS_to), options);
   progress.Clear();
   VARVE_RETURN_IF_ERROR(AsRefusal(AsUsageError(summary.status())));
   const std::string what = FLAGS_history ? std::string("the whole history")
@@ -110,6 +116,12 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
                  "snapshots\n",
                  WithThousands(summary->shared_files).c_str(),
                  std::string(kFileGuardScript).c_str());
+  }
+  if (!in_schema.has_value()) {
+    std::fputs(
+        "warning: the export does not keep the lake's schema; attach it without METADATA_SCHEMA, "
+        "or import it with --to-schema\n",
+        stderr);
   }
   WarnOfCorrections(*summary);
   // A clone cleans up only in its own data path.

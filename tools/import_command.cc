@@ -25,8 +25,8 @@
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/import_definitions.h"
-#include "tools/import_schema.h"
 #include "tools/lake_reports.h"
+#include "tools/new_database.h"
 #include "tools/progress.h"
 #include "tools/store_copy.h"
 #include "tools/tier_output.h"
@@ -166,7 +166,7 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
     return absl::OkStatus();
   };
   const absl::Status made = MakeCatalogAt(
-      given, [&](const std::string& path) { return ImportIntoSchema(path, schema, import); });
+      given, [&](const std::string& path) { return MakeDatabase(path, schema, import); });
   if (!made.ok()) {
     return RestartWithNewerDuckDb(made);
   }

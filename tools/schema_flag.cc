@@ -46,7 +46,16 @@ absl::StatusOr<std::string> ChooseAmong(const std::string& of_public,
   return ChooseUnnamedLake(with_lakes);
 }
 
+std::string& SchemaOfSelection() {
+  static auto* const name = new std::string(kPublicSchema);
+  return *name;
+}
+
 }  // namespace
+
+const std::string& SelectedSchema() {
+  return SchemaOfSelection();
+}
 
 std::optional<std::string> TakeSchemaFlag(CommandLine* line) {
   std::optional<std::string> schema;
@@ -80,6 +89,7 @@ absl::Status SelectLake(const std::optional<std::string>& schema) {
       others, [&](const SchemaPlace& other) { return other.schema.name == *name; });
   if (chosen != others.end()) {
     FLAGS_catalog = chosen->place;
+    SchemaOfSelection() = *name;
   } else if (schema.has_value() && schema != SchemaOfDirectory(*place).name) {
     return UsageError(StrCat(*place, " has no metadata schema ", QuoteSqlName(*schema)));
   }

@@ -25,5 +25,7 @@ std::optional<std::string> TakeSchemaFlag(CommandLine* line);
 // Makes --catalog the directory or URL of that schema's catalog. Usage error: there is no such
 // schema, or several lakes. A damaged catalog is left for the command to report or repair.
 absl::Status SelectLake(const std::optional<std::string>& schema);
+// The schema to which that has led; public if --catalog has stayed as it was.
+const std::string& SelectedSchema();
 
 }  // namespace varve

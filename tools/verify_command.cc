@@ -9,6 +9,7 @@
 #include "base/spawn.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/catalog_set.h"
 #include "catalog/catalog_state.h"
 #include "maintenance/file_contents.h"
 #include "tiers/columnar_set.h"
@@ -63,6 +64,10 @@ absl::StatusOr<ExitCode> RunVerify(const std::vector<std::string>& /*arguments*/
     std::fputs(StrCat("checking main only; give --ref=NAME for each of its branches and tags (",
                       refs, ")\n")
                    .c_str(),
+               stderr);
+  }
+  if (!SchemasIn(catalog->path()).empty()) {
+    std::fputs("checking public only; give --metadata-schema=NAME for a lake in another schema\n",
                stderr);
   }
   FileExists exists;

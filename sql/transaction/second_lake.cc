@@ -1,6 +1,8 @@
 #include "sql/transaction/second_lake.h"
 
+#include <algorithm>
 #include <string>
+#include <string_view>
 
 #include "base/file_url.h"
 #include "base/sql_lexer.h"
@@ -9,10 +11,23 @@
 #include "catalog/catalog_state.h"
 #include "catalog/commit_view.h"
 #include "catalog/lineage.h"
-#include "lake/files/owner_record.h"
+#include "catalog/upkeep/file_paths.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
+namespace {
+
+absl::StatusOr<bool> IsCopyWithFilesIn(const Catalog& catalog, std::string_view folder) {
+  const auto state = catalog.LatestState();
+  if (!CheckHasLake(*state).ok()) return false;
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(state));
+  const auto is_same = [&](std::string_view path) { return WithoutFileScheme(path) == folder; };
+  if (directories.is_clone()) return std::ranges::any_of(directories.readable_roots(), is_same);
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  return lineage.inherited_until() != 0 && is_same(directories.data_path());
+}
+
+}  // namespace
 
 absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
                                  const RowTransaction& rows) {
@@ -24,14 +39,12 @@ absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
   }));
   if (data_path.empty()) return absl::OkStatus();
   for (const LakeRef& other : database.lakes()) {
-    const ReadView view = other->catalog->Current();
-    if (other->number == schema.number || !CheckHasLake(*view.state()).ok()) continue;
-    VARVE_ASSIGN_OR_RETURN(const std::string taken, DataPathOfView(view));
-    VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(*other->catalog));
-    if (WithoutFileScheme(taken) != data_path || lineage.inherited_until() == 0) continue;
+    if (other->number == schema.number) continue;
+    VARVE_ASSIGN_OR_RETURN(const bool is_copy, IsCopyWithFilesIn(*other->catalog, data_path));
+    if (!is_copy) continue;
     return MakeError(
         sqlstate::kObjectNotInPrerequisiteState,
-        StrCat("the lake of ", taken, " was imported or restored into schema ",
+        StrCat("the lake of ", data_path, " was imported, cloned or restored into schema ",
                QuoteSqlName(other->schema),
                "; attach it with that METADATA_SCHEMA, or give a new lake its own data path"));
   }

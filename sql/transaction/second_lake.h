@@ -11,7 +11,7 @@
 namespace varve::sql {
 
 // Errors: 55000 if the transaction creates a lake in `schema` with the data path of another one of
-// the database that was imported or restored.
+// the database that was imported, cloned or restored, or with that of a clone's original.
 absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
                                  const RowTransaction& rows);
 

@@ -34,6 +34,25 @@ class ImportedSchemaTest(unittest.TestCase):
             varve("import", f"--from=duckdb:{self.source}", catalog, "--to-schema=x")
             self.assertIn("main.t: 50 rows", varve("golden", catalog, "--metadata-schema=x"))
 
+    def clone(self):
+        self.server.varve("clone", self.server.catalog("trial"), f"--data-path={self.server.data_path('trial')}/")
+
+    def test_a_clone_keeps_the_schema_and_an_export_to_a_file_warns(self):
+        self.import_lake("--to-schema=x")
+        self.server.attach("lake", "METADATA_SCHEMA 'x'")
+        self.clone()
+        self.assertEqual(self.server.attach("trial", "METADATA_SCHEMA 'x'").sql("SELECT count(*) FROM t"), [(50,)])
+        exported = run_varve("export", f"--to=csv:{self.server.folder}/csv", f"--catalog={self.server.catalog()}")
+        self.assertIn("does not keep the lake's schema", exported.stderr)
+
+    def test_no_empty_lake_takes_the_place_of_a_clone(self):
+        self.import_lake()
+        self.clone()
+        for folder in self.server.data_path(), self.server.data_path("trial"):
+            with self.assertRaisesRegex(CommandError, 'into schema "public"'):
+                self.server.new_shell().sql(f"""ATTACH 'ducklake:postgres:{self.server.conninfo("trial")}' AS l
+                    (METADATA_SCHEMA 'My lake', DATA_PATH '{folder}/')""")
+
     def test_a_refused_name_leaves_nothing(self):
         for name in "pg_catalog", "information_schema":
             with self.assertRaisesRegex(CommandError, "--to-schema"):

@@ -1,4 +1,4 @@
-#include "tools/import_schema.h"
+#include "tools/new_database.h"
 
 #include <cassert>
 #include <vector>
@@ -15,14 +15,13 @@
 
 namespace varve {
 
-absl::Status ImportIntoSchema(
+absl::Status MakeDatabase(
     const std::string& path, const std::string& schema,
-    absl::FunctionRef<absl::Status(const std::string& database, const std::string& catalog)>
-        import) {
+    absl::FunctionRef<absl::Status(const std::string& database, const std::string& catalog)> make) {
   assert(!schema.empty());
-  if (schema == kPublicSchema) return import(path, path);
+  if (schema == kPublicSchema) return make(path, path);
   constexpr char kEntry[] = "database";
-  VARVE_ASSIGN_OR_RETURN(const auto work, WorkDirectory::Create(path, ".loading", "an import"));
+  VARVE_ASSIGN_OR_RETURN(const auto work, WorkDirectory::Create(path, ".loading", "a load"));
   const std::string database = StrCat(work->path(), "/", kEntry);
   VARVE_RETURN_IF_ERROR(CreateBlankCatalog(database));
   std::vector<SourceObject> refused;  // SQL decides which names a schema may have
@@ -31,7 +30,7 @@ absl::Status ImportIntoSchema(
   if (!refused.empty()) return UsageError("--to-schema: " + refused.front().reason);
   const std::string catalog = SchemasIn(database).at(0).PathIn(database);
   VARVE_RETURN_IF_ERROR(RemoveWholeDirectory(catalog));
-  VARVE_RETURN_IF_ERROR(import(database, catalog));
+  VARVE_RETURN_IF_ERROR(make(database, catalog));
   return work->PublishEntry(kEntry);
 }
 
