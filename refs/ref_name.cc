@@ -17,10 +17,10 @@ absl::Status CheckRefName(std::string_view name) {
   const auto may_begin = [](char c) { return IsLetter(c) || IsDigit(c) || c == '_'; };
   const auto may_follow = [&](char c) { return may_begin(c) || c == '-' || c == '.' || c == '/'; };
   if (name.empty() || !may_begin(name.front()) || !std::ranges::all_of(name, may_follow)) {
-    return absl::InvalidArgumentError(
-        StrCat("'", name,
-               "' cannot name a branch or tag: use letters, digits, '_', '-', '.' and '/', and "
-               "begin with a letter, a digit or '_'"));
+    return absl::InvalidArgumentError(StrCat(
+        "'", name,
+        "' cannot name a branch or tag: use ASCII letters, digits, '_', '-', '.' and '/', and "
+        "begin with a letter, a digit or '_'"));
   }
   // URLs lose such parts on their way, and would then name another ref.
   const std::string path = StrCat(name, "/");

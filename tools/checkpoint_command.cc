@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/catalog_set.h"
 #include "catalog/upkeep/ref_files.h"
 #include "interchange/checkpoint/checkpoint.h"
 #include "objects/object_store.h"
@@ -132,7 +133,9 @@ absl::StatusOr<ExitCode> Restore(const std::string& directory) {
     };
   }
   VARVE_RETURN_IF_ERROR(restore());
-  PrintCheckpoint(StrCat("restored ", directory, " to ", FLAGS_to), summary);
+  PrintCheckpoint(StrCat("restored ", directory, " to ", FLAGS_to,
+                         SchemasIn(directory).empty() ? "" : ", with all schemas; public"),
+                  summary);
   for (const std::string& problem : summary.left_out) {
     std::fputs(StrCat("left out: ", problem, "\n").c_str(), stderr);
   }

@@ -24,6 +24,7 @@
 #include "replication/columnar_objects.h"
 #include "server/replies.h"
 #include "sql/values/sql_error.h"
+#include "store/open_stores.h"
 #include "tools/command_line.h"
 #include "tools/served_command.h"
 
@@ -90,6 +91,7 @@ class CommandProcess : public sql::RunningStatement {
       return absl::ResourceExhaustedError(
           "the server has no file descriptors left to run a command");
     }
+    VARVE_RETURN_IF_ERROR(CheckStoreIsInPlace(command_.catalog));
     std::vector<std::string> line = {"varve", StrCat("--catalog=", command_.catalog)};
     if (!command_.ref.empty()) {
       line.push_back(StrCat("--ref=", command_.ref));

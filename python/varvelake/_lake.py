@@ -5,16 +5,17 @@ from __future__ import annotations
 import json
 import os
 import subprocess
+import warnings
 from collections.abc import Sequence
-from datetime import datetime, timedelta
+from datetime import date, timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _program
 from ._address import Address
 from ._connections import close_connection, is_in_transaction, is_open, new_connection
-from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, InvalidArgument, NotFound, Refused
-from ._local_server import LocalServer, create, is_missing, turn_to_open
+from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, InvalidArgument, NotFound, Refused, Unavailable
+from ._local_server import LocalServer, create, is_missing, stop_displaced_servers, turn_to_open
 
 if TYPE_CHECKING:
     from ._connections import DuckDBPyConnection
@@ -40,6 +41,10 @@ class Lake:
         self._children: set[Lake] = set()
         if parent is not None:
             parent._children.add(self)
+
+    def __repr__(self) -> str:
+        place = self._address.parameters["dbname"] if self._server is None else self._server.catalog
+        return f"<{type(self).__name__} {place}{' (closed)' * self._is_closed}>"
 
     def __enter__(self: AnyLake) -> AnyLake:
         return self
@@ -68,6 +73,7 @@ class Lake:
 
     def duckdb(self) -> DuckDBPyConnection:
         """A connection whose default database is this lake, named `lake`. It is the same one until it is closed."""
+        self._check_open()
         return self._connection if is_open(self._connection) else self._connect()
 
     def attach(self, connection: DuckDBPyConnection, name: str = "lake") -> DuckDBPyConnection:
@@ -107,13 +113,17 @@ class Lake:
                 raise Conflict(str(refusal) + advice * ("--strict" in str(refusal)), objects) from None
             raise
 
-    def restore(self, name: str, *, to: int | datetime) -> None:
+    def restore(self, name: str, *, to: int | date) -> None:
         """Gives a table, view or macro its state of an earlier snapshot or time, as a new snapshot."""
-        self._call("restore", [name], **{"to_time" if isinstance(to, datetime) else "to": to})
+        self._call("restore", [name], **{"to_time" if isinstance(to, date) else "to": to})
 
     def run(self, command: str, /, *arguments: object, **flags: object) -> Rows:
         """Runs a command that takes --server and --format, and returns its rows. Findings are an Error."""
+        if command == "relocate":
+            arguments = tuple(absolute(str(path)) for path in arguments)
         done = self._call(command, arguments, format="json", **flags)
+        if command == "relocate" and self._connection is not None and not flags.get("dry_run"):
+            close_connection(self._connection)  # it would keep the former path
         if done.returncode == FINDINGS:
             raise Error(done.stderr + done.stdout)
         return rows_of(done.stdout)
@@ -130,6 +140,17 @@ class Lake:
     def _check_open(self) -> None:
         if self._is_closed:
             raise Error("this lake or branch is closed")
+        if self._parent is not None:
+            self._parent._check_open()
+        if self._server is not None and not self._server.is_in_place():
+            raise Unavailable(f"{self._server.catalog} was moved, removed or replaced; open the lake again")
+
+    def _warn_of_copy(self) -> None:
+        for check in rows_of(self._call("doctor", [], format="json").stdout):
+            if check["about"] == "ownership" and "is a copy" in check["found"]:
+                warnings.warn("this catalog is a copy, and may share its data path with the original: "
+                              "run('relocate', PATH) if you have copied the files too, and run('adopt') once no "
+                              "other catalog needs them", stacklevel=3)
 
     def _call(self, command: str, arguments: Sequence[object], /, **flags: object) -> subprocess.CompletedProcess[str]:
         self._check_open()
@@ -221,11 +242,15 @@ def open(path: PathName, data_path: PathName | None = None, *, metadata_schema: 
         raise NotFound(f"there is no lake at {catalog}; pass data_path to create one")
     catalog.parent.mkdir(parents=True, exist_ok=True)
     flags = _program.flags_of(server_flags)
+    stop_displaced_servers()
     with turn_to_open(catalog):
-        if is_missing(catalog):
+        if is_new := is_missing(catalog):
             create(catalog, flags)
         server = LocalServer(catalog, flags)
-        return attached(Lake(Address(server.parameters, metadata_schema), server), data_path)
+        lake = attached(Lake(Address(server.parameters, metadata_schema), server), data_path)
+    if not is_new:
+        lake._warn_of_copy()
+    return lake
 
 
 def connect(url: str, data_path: PathName | None = None, *, metadata_schema: str | None = None) -> Lake:

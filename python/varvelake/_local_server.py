@@ -19,6 +19,7 @@ from ._errors import Refused, Unavailable, error_of
 from ._program import PROGRAM
 
 ATTEMPTS = 100
+joined: set["LocalServer"] = set()
 
 
 class LocalServer:
@@ -35,6 +36,9 @@ class LocalServer:
         self._process = os.getpid()
         # A bare descriptor, which no garbage collection closes: connections may outlive this object.
         self._descriptor, greeting = join(f"\0varvelake/{os.geteuid()}/{identity}", catalog, flags)
+        self.catalog = catalog
+        self._directory = os.open(catalog, os.O_PATH)  # so that no other catalog gets its identity
+        joined.add(self)
         if "error" in greeting:
             self.close()
             error = error_of(greeting["exit_code"], greeting["error"])
@@ -44,15 +48,34 @@ class LocalServer:
         if not all(is_in_effect(flag, greeting["flags"]) for flag in flags):
             self.close()
             raise Refused(f"the server of {catalog} is running with the options {greeting['flags']}, not {flags}; "
-                          "close the lake everywhere to change them")
+                          "close the lake everywhere, or restart the notebook's kernel, to change them")
+
+    def is_in_place(self) -> bool:
+        return _supervisor.is_in_place(self._directory, self.catalog)
 
     def close(self) -> None:
-        """Waits for the server to stop if nobody else uses it. Requires: this is the first call."""
+        """Requires: this is the first call."""
+        self.leave()
+        os.close(self._directory)
+
+    def leave(self) -> None:
+        """Waits for the server to stop if nobody else uses it."""
+        try:
+            joined.remove(self)
+        except KeyError:
+            return
         with socket.socket(fileno=self._descriptor) as connection, contextlib.suppress(ConnectionError):
             if os.getpid() == self._process:  # a forked child must not end its parent's use
                 connection.settimeout(None)
                 connection.shutdown(socket.SHUT_WR)
                 connection.recv(1)
+
+
+def stop_displaced_servers() -> None:
+    """Those whose directories are gone may still hold the ports that a new one needs."""
+    for server in list(joined):
+        if not server.is_in_place():
+            server.leave()
 
 
 def is_in_effect(flag: str, running: list[str]) -> bool:

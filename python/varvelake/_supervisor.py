@@ -2,7 +2,9 @@
 
 SOCKET is the descriptor of a listening socket, with the first client waiting. Each client gets one line of JSON. It
 leaves by closing its end, which the kernel also does for a killed process. The last one sees our end close only when
-the server has stopped. This file is run as a script, and imports nothing of its package.
+the server has stopped. It also stops if its directory is moved or removed.
+
+This file is run as a script, and imports nothing of its package.
 """
 
 import contextlib
@@ -25,6 +27,14 @@ def is_same_user(connection: socket.socket) -> bool:
     credentials = struct.Struct("iII")
     _, user, _ = credentials.unpack(connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, credentials.size))
     return bool(user == os.geteuid())
+
+
+def is_in_place(directory: int, path: str | os.PathLike[str]) -> bool:
+    """Whether the open directory still has this path."""
+    try:
+        return os.path.samestat(os.fstat(directory), os.stat(path))
+    except OSError:
+        return False
 
 
 def stop_with_parent() -> None:
@@ -64,7 +74,7 @@ def admit(listener: socket.socket, server: Server) -> socket.socket | None:
 
 def supervise(listener: socket.socket, command: list[str]) -> None:
     catalog = command[1]
-    original = f"/proc/self/fd/{os.open(catalog, os.O_PATH)}"
+    directory = os.open(catalog, os.O_PATH)
     server = Server(*command)
     if not server.is_ready:
         admit(listener, server)
@@ -74,7 +84,14 @@ def supervise(listener: socket.socket, command: list[str]) -> None:
     selector.register(listener, selectors.EVENT_READ)
     selector.register(server.output, selectors.EVENT_READ)
     while server.is_ready:
-        event, _ = selector.select()[0]
+        events = selector.select(timeout=1)
+        if not is_in_place(directory, catalog):
+            server.stop()
+            listener.close()
+            return
+        if not events:
+            continue
+        event, _ = events[0]
         if event.fileobj is listener:
             if client := admit(listener, server):
                 clients[selector.register(client, selectors.EVENT_READ).fd] = client
@@ -88,8 +105,6 @@ def supervise(listener: socket.socket, command: list[str]) -> None:
         elif not os.read(event.fd, 4096):  # the server has ended under its clients
             selector.unregister(event.fd)
             server.stop()
-            if not os.path.exists(catalog) or not os.path.samefile(catalog, original):
-                return
             server = Server(*command)
             selector.register(server.output, selectors.EVENT_READ)
 

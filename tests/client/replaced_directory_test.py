@@ -25,7 +25,7 @@ class ReplacedDirectoryTest(unittest.TestCase):
 
             before = contents()
             self.assertRaisesRegex(CommandError, "or replaced", duck.sql, "INSERT INTO t VALUES (1)")
-            for command in ["flush"], ["branch", "create", "b"]:
+            for command in ["flush"], ["ls", "tables"], ["branch", "create", "b"]:
                 self.assertRaisesRegex(CommandError, "or replaced", varve, *command,
                                        f"--server=127.0.0.1:{server.port}")
             eventually(lambda: "remedy" in server.log())
