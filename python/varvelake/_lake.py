@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import subprocess
@@ -12,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _program
-from ._address import Address
+from ._address import Address, identifier
 from ._connections import close_connection, is_in_transaction, is_open, new_connection
 from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, InvalidArgument, NotFound, Refused, Unavailable
 from ._local_server import LocalServer, create, is_missing, stop_displaced_servers, turn_to_open
@@ -113,7 +114,7 @@ class Lake:
                 raise Conflict(str(refusal) + advice * ("--strict" in str(refusal)), objects) from None
             raise
 
-    def restore(self, name: str, *, to: int | date) -> None:
+    def restore(self, name: str, to: int | date) -> None:
         """Gives a table, view or macro its state of an earlier snapshot or time, as a new snapshot."""
         self._call("restore", [name], **{"to_time" if isinstance(to, date) else "to": to})
 
@@ -125,7 +126,9 @@ class Lake:
         if command == "relocate" and self._connection is not None and not flags.get("dry_run"):
             close_connection(self._connection)  # it would keep the former path
         if done.returncode == FINDINGS:
-            raise Error(done.stderr + done.stdout)
+            findings = (": ".join(str(value) for value in row.values() if value is not None)
+                        for row in rows_of(done.stdout) if row.get("health") != "good")
+            raise Error(done.stderr + "\n".join(findings))
         return rows_of(done.stdout)
 
     def golden(self, *, at: int | None = None) -> str:
@@ -145,7 +148,14 @@ class Lake:
         if self._server is not None and not self._server.is_in_place():
             raise Unavailable(f"{self._server.catalog} was moved, removed or replaced; open the lake again")
 
-    def _warn_of_copy(self) -> None:
+    def _warn_of_data_path(self) -> None:
+        schema = self._address.metadata_schema
+        query = ("SELECT value FROM current.ducklake_metadata WHERE key = 'data_path' AND value LIKE '/%'"
+                 " AND EXISTS (SELECT 1 FROM current.ducklake_data_file WHERE path_is_relative)")
+        for row in self._query(query if schema is None else query.replace("current.", f"{identifier(schema)}.")):
+            if not os.path.exists(row["value"]):
+                warnings.warn(f"the data path {row['value']} is missing; if it has moved, run('relocate', PATH) "
+                              "before you write", stacklevel=3)
         for check in rows_of(self._call("doctor", [], format="json").stdout):
             if check["about"] == "ownership" and "is a copy" in check["found"]:
                 warnings.warn("this catalog is a copy, and may share its data path with the original: "
@@ -168,8 +178,11 @@ class Lake:
             return True
         query = ("SELECT pid FROM pg_stat_activity WHERE application_name = current_setting('application_name')"
                  " AND pid <> pg_backend_pid() AND state <> 'idle'")
+        return bool(self._query(query))
+
+    def _query(self, query: str) -> Rows:
         options = {"server": self.conninfo, "format": "json", "c": query}
-        return bool(_program.run("sql", [], options, self._address.password).stdout)
+        return rows_of(_program.run("sql", [], options, self._address.password).stdout)
 
 
 class Branch(Lake):
@@ -249,7 +262,8 @@ def open(path: PathName, data_path: PathName | None = None, *, metadata_schema: 
         server = LocalServer(catalog, flags)
         lake = attached(Lake(Address(server.parameters, metadata_schema), server), data_path)
     if not is_new:
-        lake._warn_of_copy()
+        with contextlib.suppress(Error):  # a damaged lake must open, to be repaired
+            lake._warn_of_data_path()
     return lake
 
 

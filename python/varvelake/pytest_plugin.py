@@ -1,5 +1,6 @@
 """Fixtures that give each test its own branch. pytest finds them when varvelake is installed."""
 
+import inspect
 import re
 import uuid
 from collections.abc import Callable, Iterator
@@ -43,16 +44,19 @@ def varve_branch(varve_lake: Lake) -> Iterator[Lake]:
 
 
 @pytest.fixture  # type: ignore[misc]
-def varve_golden(varve_branch: Lake, request: pytest.FixtureRequest) -> Callable[[PathName], None]:
-    """Checks the test's branch against a file, whose path is relative to the test's folder."""
+def varve_golden(varve_lake: Lake, varve_branch: Lake, request: pytest.FixtureRequest) -> Callable[[PathName], None]:
+    """Checks the test's branch, or else its lake, against a file, whose path is relative to the test's folder."""
+    asked = inspect.signature(request.function).parameters
+    lake = varve_lake if "varve_lake" in asked and "varve_branch" not in asked else varve_branch
+
     def check(name: PathName) -> None:
-        if varve_branch._is_in_transaction():
+        if lake._is_in_transaction():
             pytest.fail("the golden text has only committed changes: end the open transaction first")
         file = request.path.parent / name
         if request.config.getoption("varve_update_golden"):
             file.parent.mkdir(parents=True, exist_ok=True)
-            file.write_text(varve_branch.golden(), encoding="utf-8")
+            file.write_text(lake.golden(), encoding="utf-8")
         elif not file.exists():
             pytest.fail(f"there is no golden file {file}; --varve-update-golden writes it")
-        varve_branch.check_golden(file)
+        lake.check_golden(file)
     return check

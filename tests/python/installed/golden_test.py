@@ -1,6 +1,8 @@
 """The text of varve golden changes with definitions and row counts, and with nothing else."""
 
 import random
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -65,3 +67,11 @@ def test_maintenance_changes_no_text(lake):
     assert (lake.ref("first").golden(), lake.golden()) == (first, last)
     with pytest.raises(varvelake.Refused, match="row count"):
         lake.golden(at=1)
+
+
+def test_the_fixture_writes_the_lake_of_a_test_without_a_branch(tmp_path):
+    (tmp_path / "own_test.py").write_text("""def test(varve_lake, varve_golden):
+        varve_lake.duckdb().sql("CREATE TABLE t AS FROM range(3)")
+        varve_golden("g")""")
+    subprocess.run([sys.executable, "-m", "pytest", "--varve-update-golden"], cwd=tmp_path, check=True)
+    assert "main.t: 3 rows" in (tmp_path / "g").read_text()

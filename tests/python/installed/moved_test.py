@@ -45,3 +45,12 @@ def test_a_copy_warns_and_is_relocated_by_a_relative_path(lake, tmp_path, monkey
         monkeypatch.chdir("data")
         copy.duckdb().sql("INSERT INTO t FROM t")
     assert len(list((tmp_path / "copied").rglob("*.parquet"))) == 2
+
+
+@pytest.mark.parametrize(("schema", "named"), [(None, None), ("My lake", "My lake"), ("My lake", None)])
+def test_a_missing_data_path_warns(tmp_path, schema, named):
+    with varvelake.open(tmp_path / "lake", data_path=tmp_path / "data", metadata_schema=schema) as lake:
+        lake.duckdb().sql("CREATE TABLE t AS FROM range(100)")
+    shutil.move(tmp_path / "data", tmp_path / "moved")
+    with pytest.warns(UserWarning, match="is missing"):
+        varvelake.open(tmp_path / "lake", metadata_schema=named).close()
