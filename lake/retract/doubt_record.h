@@ -18,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 #include "catalog/read_view.h"
+#include "catalog/ref_set.h"
 
 namespace varve {
 
