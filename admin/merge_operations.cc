@@ -116,8 +116,8 @@ absl::StatusOr<Report> RunBranchDiff(const Call& call, const Context& context, C
     row.push_back(object.columns);
   }
   if (changed > 0 && !diff.has_conflicts()) {
-    report.conclusion.push_back(
-        StrCat("to merge only what you have seen here, pass --expect-state=", diff.state));
+    report.conclusion.emplace_back(
+        "to merge only what you see here, pass its state as --expect-state");
   }
   return report;
 }
