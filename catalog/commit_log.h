@@ -44,9 +44,7 @@ class CommitLog {
 
   // Call it before a file is deleted because of what the catalog says. OK: neither a power failure
   // nor a failover can take back the commits so far, and no other writer has added any.
-  virtual absl::Status Confirm(RowStore* store) {
-    return store->CheckWritable().ok() ? store->SyncLog() : absl::OkStatus();
-  }
+  virtual absl::Status Confirm(RowStore* store);
 
   // Of a shared log; empty for any other.
   virtual std::string url() const { return ""; }

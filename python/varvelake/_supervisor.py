@@ -33,8 +33,8 @@ def is_in_place(directory: int, path: str | os.PathLike[str]) -> bool:
     """Whether the open directory still has this path."""
     try:
         return os.path.samestat(os.fstat(directory), os.stat(path))
-    except OSError:
-        return False
+    except OSError as error:  # any other may pass, and the server refuses writes meanwhile
+        return not isinstance(error, (FileNotFoundError, NotADirectoryError))
 
 
 def stop_with_parent() -> None:

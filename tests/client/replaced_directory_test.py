@@ -35,6 +35,21 @@ class ReplacedDirectoryTest(unittest.TestCase):
             if not is_removed:
                 self.assertIn("main.t: 150 rows", varve("golden", f"--catalog={moved}"))
 
+    def test_its_clients_delete_no_file_of_the_new_catalog(self):
+        server = self.enterContext(Server())
+        duck, catalog, copy = server.attach(), server.catalog(), server.folder / "copy"
+        duck.sql("CREATE TABLE t AS FROM range(100)")
+        shutil.copytree(catalog, copy)
+        duck.sql("DROP TABLE t; CALL ducklake_expire_snapshots(current_catalog(), older_than => now())")
+        catalog.rename(server.folder / "moved")
+        copy.rename(catalog)
+        [old] = server.data_path().rglob("*.parquet")
+        new = shutil.copy(old, old.with_name("ducklake-new.parquet"))
+        duck.sql("CALL ducklake_cleanup_old_files(current_catalog(), cleanup_all => true)")
+        self.assertRaisesRegex(CommandError, "or replaced", duck.sql,
+                               "CALL ducklake_delete_orphaned_files(current_catalog(), cleanup_all => true)")
+        self.assertCountEqual(server.data_path().rglob("*.parquet"), [old, new])
+
 
 if __name__ == "__main__":
     unittest.main()
