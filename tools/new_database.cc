@@ -27,7 +27,8 @@ absl::Status MakeDatabase(
   std::vector<SourceObject> refused;  // SQL decides which names a schema may have
   CreateDefinitions(database, {{.statements = {"CREATE SCHEMA " + QuoteSqlName(schema)}}},
                     &refused);
-  if (!refused.empty()) return UsageError("--to-schema: " + refused.front().reason);
+  if (!refused.empty())
+    return UsageError("the metadata schema cannot be created: " + refused.front().reason);
   const std::string catalog = SchemasIn(database).at(0).PathIn(database);
   VARVE_RETURN_IF_ERROR(RemoveWholeDirectory(catalog));
   VARVE_RETURN_IF_ERROR(make(database, catalog));

@@ -51,7 +51,7 @@ class ReuseCheck {
 };
 
 void CheckDirectoryPath(VerifyRun* run, const RowReader& row, std::optional<std::string_view> path,
-                        bool is_relative = false) {
+                        bool is_relative) {
   if (is_relative && IsUrl(path.value_or(""))) {
     run->Report(
         Rule::kPathNotADirectory, row.relation().name, row.Key(),

@@ -12,6 +12,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/lineage.h"
 #include "catalog/upkeep/file_paths.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -21,7 +22,10 @@ absl::StatusOr<bool> IsCopyWithFilesIn(const Catalog& catalog, std::string_view 
   const auto state = catalog.LatestState();
   if (!CheckHasLake(*state).ok()) return false;
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(state));
-  const auto is_same = [&](std::string_view path) { return WithoutFileScheme(path) == folder; };
+  PathAliases aliases(folder);
+  const auto is_same = [&](std::string_view path) {
+    return aliases.AsListed(WithoutFileScheme(path)) == folder;
+  };
   if (directories.is_clone()) return std::ranges::any_of(directories.readable_roots(), is_same);
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   return lineage.inherited_until() != 0 && is_same(directories.data_path());

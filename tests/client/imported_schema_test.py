@@ -48,14 +48,16 @@ class ImportedSchemaTest(unittest.TestCase):
     def test_no_empty_lake_takes_the_place_of_a_clone(self):
         self.import_lake()
         self.clone()
-        for folder in self.server.data_path(), self.server.data_path("trial"):
+        link = self.server.folder / "link"
+        link.symlink_to(self.server.data_path())
+        for folder in self.server.data_path(), self.server.data_path("trial"), link, f"{self.server.data_path()}/.":
             with self.assertRaisesRegex(CommandError, 'into schema "public"'):
                 self.server.new_shell().sql(f"""ATTACH 'ducklake:postgres:{self.server.conninfo("trial")}' AS l
                     (METADATA_SCHEMA 'My lake', DATA_PATH '{folder}/')""")
 
     def test_a_refused_name_leaves_nothing(self):
         for name in "pg_catalog", "information_schema":
-            with self.assertRaisesRegex(CommandError, "--to-schema"):
+            with self.assertRaisesRegex(CommandError, "schema cannot be created"):
                 varve("import", f"--from=duckdb:{self.source}", f"--catalog={self.server.catalog()}",
                       f"--to-schema={name}")
         self.assertEqual(list(self.server.catalog().parent.glob("lake*")), [])
