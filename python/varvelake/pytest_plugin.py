@@ -1,6 +1,5 @@
 """Fixtures that give each test its own branch. pytest finds them when varvelake is installed."""
 
-import inspect
 import re
 import uuid
 from collections.abc import Callable, Iterator
@@ -44,12 +43,10 @@ def varve_branch(varve_lake: Lake) -> Iterator[Lake]:
 
 
 @pytest.fixture  # type: ignore[misc]
-def varve_golden(varve_lake: Lake, varve_branch: Lake, request: pytest.FixtureRequest) -> Callable[[PathName], None]:
+def varve_golden(varve_lake: Lake, request: pytest.FixtureRequest) -> Callable[[PathName], None]:
     """Checks the test's branch, or else its lake, against a file, whose path is relative to the test's folder."""
-    asked = inspect.signature(request.function).parameters
-    lake = varve_lake if "varve_lake" in asked and "varve_branch" not in asked else varve_branch
-
     def check(name: PathName) -> None:
+        lake = request.getfixturevalue("varve_branch") if "varve_branch" in request.fixturenames else varve_lake
         if lake._is_in_transaction():
             pytest.fail("the golden text has only committed changes: end the open transaction first")
         file = request.path.parent / name

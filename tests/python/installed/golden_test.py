@@ -75,3 +75,14 @@ def test_the_fixture_writes_the_lake_of_a_test_without_a_branch(tmp_path):
         varve_golden("g")""")
     subprocess.run([sys.executable, "-m", "pytest", "--varve-update-golden"], cwd=tmp_path, check=True)
     assert "main.t: 3 rows" in (tmp_path / "g").read_text()
+
+
+def test_the_fixture_finds_a_branch_that_another_fixture_uses(tmp_path):
+    (tmp_path / "own_test.py").write_text("""import pytest
+@pytest.fixture
+def loaded(varve_branch):
+    varve_branch.duckdb().sql("CREATE TABLE t AS FROM range(3)")
+def test(varve_lake, loaded, varve_golden):
+    varve_golden("g")""")
+    subprocess.run([sys.executable, "-m", "pytest", "--varve-update-golden"], cwd=tmp_path, check=True)
+    assert "main.t: 3 rows" in (tmp_path / "g").read_text()
