@@ -12,23 +12,30 @@ namespace {
 constexpr size_t kMostCopiedRows = 512;
 constexpr size_t kMostSharedRows = 8192;
 // Sorted rows are gathered from all parts at once, and a visit to a part has its own cost.
-constexpr size_t kGatheredRowsPerPart = 128;
+constexpr size_t kGatheredRowsPerPart = 256;
 constexpr size_t kMostGatheredRows = 16'384;
 
 constexpr int kHalfBits = 32;
+constexpr int kDigitBits = 11;
+constexpr uint64_t kDigitMask = (1 << kDigitBits) - 1;
+
+// A stable counting sort by the lowest digit of `key_of`.
+template <typename T, typename KeyOf>
+void SortByDigit(const std::vector<T>& entries, const KeyOf& key_of, T* sorted) {
+  std::array<uint32_t, kDigitMask + 1> places{};
+  for (const T entry : entries) ++places[key_of(entry) & kDigitMask];
+  uint32_t next = 0;
+  for (uint32_t& place : places) next += std::exchange(place, next);
+  for (const T entry : entries) sorted[places[key_of(entry) & kDigitMask]++] = entry;
+}
 
 // A stable radix sort by the upper half, which leaves out the digits in which all agree.
 void SortByUpperHalf(uint32_t varying, std::vector<uint64_t>* entries) {
-  constexpr int kDigitBits = 11;
-  constexpr uint64_t kDigitMask = (1 << kDigitBits) - 1;
   std::vector<uint64_t> sorted(entries->size());
   for (int shift = kHalfBits; varying != 0; shift += kDigitBits, varying >>= kDigitBits) {
     if ((varying & kDigitMask) == 0) continue;
-    std::array<uint32_t, kDigitMask + 1> places{};
-    for (const uint64_t entry : *entries) ++places[entry >> shift & kDigitMask];
-    uint32_t next = 0;
-    for (uint32_t& place : places) next += std::exchange(place, next);
-    for (const uint64_t entry : *entries) sorted[places[entry >> shift & kDigitMask]++] = entry;
+    SortByDigit(
+        *entries, [shift](uint64_t entry) { return entry >> shift; }, sorted.data());
     entries->swap(sorted);
   }
 }
@@ -36,10 +43,15 @@ void SortByUpperHalf(uint32_t varying, std::vector<uint64_t>* entries) {
 // Each row moves with half of its key, since looking that up in each pass would miss the cache.
 void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<uint32_t> rows) {
   const uint64_t flipped = descending ? INT64_MAX : uint64_t{1} << 63;
-  const auto key_of = [=](uint32_t row) { return static_cast<uint64_t>(keys[row]) ^ flipped; };
-  if (std::ranges::is_sorted(rows, {}, key_of)) return;
+  const auto rank_of = [=](uint32_t row) { return static_cast<uint64_t>(keys[row]) ^ flipped; };
+  if (std::ranges::is_sorted(rows, {}, rank_of)) return;
+  uint64_t least = UINT64_MAX;
+  for (const uint32_t row : rows) least = std::min(least, rank_of(row));
+  const auto key_of = [=](uint32_t row) { return rank_of(row) - least; };
   uint64_t varying = 0;
-  for (const uint32_t row : rows) varying |= key_of(row) ^ key_of(rows.front());
+  for (const uint32_t row : rows) varying |= key_of(row);
+  if (varying <= kDigitMask)
+    return SortByDigit(Selection(rows.begin(), rows.end()), key_of, rows.data());
   std::vector<uint64_t> entries(rows.size());
   for (const int shift : {0, kHalfBits}) {
     const auto varying_half = static_cast<uint32_t>(varying >> shift);
@@ -50,6 +62,19 @@ void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<ui
     std::ranges::transform(entries, rows.begin(),
                            [](uint64_t entry) { return static_cast<uint32_t>(entry); });
   }
+}
+
+bool AreAllSame(std::span<const uint8_t> marks) {
+  return std::equal(marks.begin() + 1, marks.end(), marks.begin());
+}
+
+ColumnShape ShapeOf(const ColumnVector& column) {
+  assert(column.size() > 0);
+  if (!AreAllSame(column.nulls())) return ColumnShape::kAny;
+  if (column.is_null(0) || (column.type() == PhysicalType::kBool && AreAllSame(column.bools())))
+    return ColumnShape::kConstant;
+  return column.type() == PhysicalType::kInt64 ? ColumnShape::kIntegersWithoutNull
+                                               : ColumnShape::kAny;
 }
 
 }  // namespace
@@ -132,17 +157,31 @@ void JoinResult::TakeFirstPart(ColumnBatch* batch) {
   if (next_ == 0) parts_.pop_front();
 }
 
-void JoinResult::CopyRows(const ResultPart& part, std::span<const uint32_t> rows) {
-  const JoinedBatch joined = part.joined.Select(rows);
+const ColumnVector& JoinResult::ColumnOf(const ResultPart& part, size_t output) const {
+  if (part.computed[output] != nullptr) return *part.computed[output];
+  const auto [source, column] = plan_.outputs[output].column;
+  const ColumnBatch& from = source == 0 ? part.first_source : sources_[source].batch;
+  return from.column(sources_[source].slot_of[column]);
+}
+
+void JoinResult::CopyRows(ResultPart* part, std::span<const uint32_t> rows) {
+  for (size_t i = part->shapes.size(); i < types_.size(); ++i) {
+    const bool is_own = part->computed[i] != nullptr || plan_.outputs[i].column.source == 0;
+    part->shapes.push_back(is_own ? ShapeOf(ColumnOf(*part, i)) : ColumnShape::kAny);
+  }
+  const JoinedBatch joined = part->joined.Select(rows);
+  const Selection first_rows(rows.size(), 0);
   for (size_t i = 0; i < types_.size(); ++i) {
-    ColumnVector& values = *unsorted_[i];
-    if (part.computed[i] != nullptr) {
-      AppendRows(*part.computed[i], rows, &values);
-      continue;
+    const ColumnVector& from = ColumnOf(*part, i);
+    const std::span<const uint32_t> chosen =
+        part->computed[i] != nullptr ? rows : joined.rows[plan_.outputs[i].column.source];
+    switch (part->shapes[i]) {
+      case ColumnShape::kAny: AppendRows(from, chosen, unsorted_[i].get()); break;
+      case ColumnShape::kConstant: unsorted_[i]->AppendSelected(from, first_rows); break;
+      case ColumnShape::kIntegersWithoutNull:
+        std::ranges::transform(chosen, unsorted_[i]->GrowInt64s(rows.size()).begin(),
+                               [values = from.int64s()](uint32_t row) { return values[row]; });
     }
-    const auto [source, column] = plan_.outputs[i].column;
-    const ColumnBatch& from = source == 0 ? part.first_source : sources_[source].batch;
-    AppendRows(from.column(sources_[source].slot_of[column]), joined.rows[source], &values);
   }
 }
 
@@ -163,14 +202,14 @@ void JoinResult::GatherSortedRows() {
   gathered_ = next_ + count;
   uint32_t taken = 0;
   int64_t first = 0;
-  for (const ResultPart& part : parts_) {
+  for (ResultPart& part : parts_) {
     const int64_t end = first + static_cast<int64_t>(part.joined.size);
     Selection rows;
     for (; taken < count && numbers[by_number[taken]] < end; ++taken) {
       rows.push_back(static_cast<uint32_t>(numbers[by_number[taken]] - first));
       order_[next_ + by_number[taken]] = taken;
     }
-    if (!rows.empty()) CopyRows(part, rows);
+    if (!rows.empty()) CopyRows(&part, rows);
     first = end;
   }
 }

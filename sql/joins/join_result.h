@@ -19,11 +19,15 @@ namespace varve::sql {
 // Sorts row numbers of `keys`. Equal rows keep their order.
 void SortByKey(const JoinOrder& by, const ColumnVector& keys, Selection* order);
 
+// What is known of all rows of a column. It spares a sorted result one or two cache misses a value.
+enum class ColumnShape : uint8_t { kAny, kIntegersWithoutNull, kConstant };
+
 // What one batch of the first source adds to the result.
 struct ResultPart {
   ColumnBatch first_source;
   JoinedBatch joined;
   std::vector<std::shared_ptr<ColumnVector>> computed;  // by output; null for a stored column
+  std::vector<ColumnShape> shapes;                      // by output, once it is gathered
 };
 
 class JoinResult {
@@ -40,8 +44,9 @@ class JoinResult {
   bool Next(ColumnBatch* batch);
 
  private:
+  const ColumnVector& ColumnOf(const ResultPart& part, size_t output) const;
   void TakeFirstPart(ColumnBatch* batch);
-  void CopyRows(const ResultPart& part, std::span<const uint32_t> rows);
+  void CopyRows(ResultPart* part, std::span<const uint32_t> rows);
   void GatherSortedRows();
   void TakeSortedRows(ColumnBatch* batch);
 
