@@ -171,6 +171,8 @@ def longest_wait(catalog: Catalog, work: Callable[[], object]) -> float:
 def write_during(run: Comparison, what: str, statement: str) -> None:
     label = f"longest one-row insert during {what}"
     if run.wants(label):
+        for postgres in run.catalogs[1:]:  # it has no queue, so a long commit often loses all of its default tries
+            postgres.duck.run("SET ducklake_max_retry_count = 10000; SET ducklake_retry_backoff = 1")
         waits = [longest_wait(catalog, partial(catalog.duck.run, statement)) for catalog in run.catalogs]
         run.print_row(label, waits, [])
 
@@ -191,8 +193,7 @@ def insert_listed_files(run: Comparison) -> None:
 
 
 def write_during_flush(run: Comparison) -> None:
-    # PostgreSQL has no queue, so there the flush often loses all of its default tries. The shell does not say so.
-    write_during(run, "the flush", f"""SET ducklake_max_retry_count = 10000; SET ducklake_retry_backoff = 1;
-        FROM ducklake_flush_inlined_data('lake', table_name => 'small');
+    # The shell does not report a flush that fails to commit.
+    write_during(run, "the flush", f"""FROM ducklake_flush_inlined_data('lake', table_name => 'small');
         SELECT error('the flush was not committed')
           FROM __ducklake_metadata_lake.ducklake_inlined_data_{SMALL}_{SMALL} LIMIT 1""")
