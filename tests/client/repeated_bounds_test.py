@@ -42,6 +42,11 @@ class RepeatedBoundsTest(unittest.TestCase):
         self.assertRaises(psycopg2.errors.LockNotAvailable, second.execute,
                           "SELECT * FROM ducklake_table_column_stats FOR UPDATE NOWAIT")
 
+    def test_the_change_feed_has_only_the_bounds_that_change(self):
+        server = self.enterContext(Server())
+        server.attach().sql("CREATE TABLE t (a INT, b INT); INSERT INTO t VALUES (1, 1); INSERT INTO t VALUES (1, 2)")
+        self.assertEqual(server.varve("changes", "table_column_stats", "--format=json").count('"updated"'), 1)
+
     def test_statistics_are_those_of_the_plain_path(self):
         def history(environment):
             server = self.enterContext(Server(environment=environment))
