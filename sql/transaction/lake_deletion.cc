@@ -1,14 +1,46 @@
 #include "sql/transaction/lake_deletion.h"
 
+#include <algorithm>
+#include <vector>
+
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/commit_log.h"
+#include "catalog/lake_choice.h"
 #include "catalog/pins.h"
 #include "catalog/ref_state.h"
+#include "catalog/upkeep/deletion_queue.h"
+#include "catalog/upkeep/recovery_period.h"
+#include "lake/files/other_lakes.h"
+#include "lake/files/ownership.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
 namespace {
+
+// The client deletes what a clean-up and an orphan search would, so all their holders count, except
+// the readers of the lake itself.
+absl::Status CheckNobodyNeedsFiles(const Catalog& catalog, const ReadView& view) {
+  const auto held_by = [](std::string_view holder) {
+    return absl::FailedPreconditionError(StrCat("some are held by ", holder));
+  };
+  const CatalogState& state = *view.state();
+  if (!HoldsLake(catalog)) return absl::OkStatus();
+  VARVE_RETURN_IF_ERROR(catalog.commit_log().Confirm(state.store.get()));
+  const std::vector<FileHolder> holders = FindHolders(state, ViewRegistry(), absl::Now());
+  if (!holders.empty()) return held_by(holders.front().description);
+  if (RecoveryPeriodOf(catalog, state) > absl::ZeroDuration())
+    return held_by("point-in-time recovery");
+  VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue, ReadQueueWithHolds(view, {}));
+  if (std::ranges::count(queue, FileHold::kMoved, &QueuedFile::hold) > 0)
+    return held_by(kMovedFileHolder);
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(catalog, view));
+  if (ownership.holder.has_value() || ownership.hides_orphans()) {
+    return absl::FailedPreconditionError(ownership.Explanation());
+  }
+  return CheckIsAloneInDataPath(catalog, view);
+}
 
 absl::Status CheckMayDropLake(const LakeTransaction& lake) {
   const CatalogState& state = *lake.rows.base().state();
@@ -19,7 +51,7 @@ absl::Status CheckMayDropLake(const LakeTransaction& lake) {
   if (lake.is_read_only || !lake.permitted.rights().may_drop_lake) {
     return absl::PermissionDeniedError("this session may not drop the lake");
   }
-  return absl::OkStatus();
+  return CheckNobodyNeedsFiles(lake.protected_rows.catalog(), lake.rows.base());
 }
 
 }  // namespace

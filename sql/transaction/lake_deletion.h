@@ -15,7 +15,7 @@ namespace varve::sql {
 // Whether a prepared statement is that listing, by that client's driver or through PgBouncer.
 bool IsListingBeforeDeletion(std::string_view name, std::string_view text);
 
-// Errors: 55000 if the transaction could not drop the chosen lake.
+// Errors: 55000 if the transaction could not drop the chosen lake, or others need its files.
 absl::Status CheckMayDeleteLake(const Database& database, const LakeChoice& choice,
                                 SessionTransaction* transaction);
 

@@ -2,7 +2,7 @@
 
 import unittest
 
-from tests.client.harness import OWNER_RECORD, Server
+from tests.client.harness import OWNER_RECORD, Server, varve
 from tests.client.python_tools import run_python
 
 
@@ -130,6 +130,34 @@ class SdkTest(unittest.TestCase):
         self.server.varve("unpin", "p")
         self.sdk("connect().delete()")
         self.assertFalse(self.server.files())
+
+    def assert_not_deleted(self, lake, reason):
+        files = self.server.files()
+        self.assertTrue(files)
+        self.assertRaisesRegex(Exception, reason, self.sdk, f"connect('{lake}').delete()")
+        self.assertEqual(self.server.files(), files)
+
+    def test_a_deletion_spares_a_backup_and_the_original_of_a_copy(self):
+        self.sdk("connect().table('t').write_polars(rows(range(50)))")
+        self.server.varve("checkpoint", "create", self.server.folder / "saved")
+        self.server.varve("checkpoint", "create", self.server.folder / "held", "--hold=1h")
+        self.assert_not_deleted("lake", "of a backup")
+        varve("checkpoint", "restore", self.server.folder / "saved", f"--to={self.server.catalog('copy')}")
+        self.assert_not_deleted("copy", "is a copy")
+
+    def test_a_deletion_spares_a_moved_table(self):
+        self.sdk("""
+            lake = connect()
+            lake.table("t").write_polars(rows(range(50)))
+            lake.move_tables([lake.table("t")], create("archive"))""")
+        self.assert_not_deleted("lake", "has moved")
+
+    def test_a_deletion_spares_other_lakes_in_the_data_path(self):
+        for name, folder in ("inner", "in/"), ("beside", ""):
+            self.sdk(f"""
+                lake = ducklake.create(url("{name}"), data_path="{self.server.data_path()}/{folder}")
+                lake.create_table("u", dict(id=ducklake.Int64())).write_polars(rows(range(50)).select("id"))""")
+            self.assert_not_deleted("lake", "another lake")
 
     def test_a_file_that_a_clean_up_has_listed_does_not_return(self):
         self.duck("""INSERT INTO t (id) FROM range(50); INSERT INTO t (id) FROM range(50);
