@@ -460,8 +460,13 @@ std::string OrderOf(const Expression& expression) {
     return expression.row_order.empty() ? PassedThrough(Plain(expression)) : expression.sql;
   }
   if (type == kIntervalOid) {  // DuckDB compares parts of mixed signs wrongly
-    return absl::Substitute("if(abs(epoch($0)) < 9e12, to_microseconds(epoch_us($0)), $0)",
-                            expression.sql);
+    // Unlike a literal itself (CallOf), its key may be folded into a constant.
+    std::string literal = CalledCast({.sql = "'"}, {kTextOid}, {type}, CastContext::kExplicit);
+    literal.pop_back();
+    std::string sql = expression.sql;
+    if (sql.starts_with(literal))
+      sql.replace(0, sql.find('('), CallerOf(type, /*each_time=*/false));
+    return absl::Substitute("if(abs(epoch($0)) < 9e12, to_microseconds(epoch_us($0)), $0)", sql);
   }
   if (IsArrayType(type)) {
     const std::string list = AsList(expression).sql;

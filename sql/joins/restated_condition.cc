@@ -41,7 +41,8 @@ bool CastKeepsOrder(const Type& type, Oid target) {
 bool ValueKeepsOrder(const JoinExpression& value, const Type& type, bool is_bound) {
   switch (value.kind) {
     case Written::kColumn: return !is_bound || type.kind() == TypeKind::kVarchar;
-    case Written::kCoalesce: return ValueKeepsOrder(value.operands.front(), type, is_bound);
+    case Written::kCoalesce:  // Decompose writes NULL as an empty one
+      return !value.operands.empty() && ValueKeepsOrder(value.operands.front(), type, is_bound);
     case Written::kCast:
     case Written::kCheckedCast: {
       const JoinExpression& operand = value.operands.front();

@@ -214,6 +214,30 @@ class JoinsTest(LargeTableTest):
     def test_random_file_lists(self):
         self.assertGreater(self.check_random(seed=1, count=80), 70)
 
+    def test_conditions_as_values(self):
+        rng = random.Random(4)
+        leaves = ["s.contains_nan", "s.value_count > 0", "s.min_value IS NULL", "s.data_file_id IS NULL", "true",
+                  "false", "NULL::boolean", "s.min_value::float8 < 50"]
+        forms = ["COALESCE({}, {})", "COALESCE({}, {}, {})", "{} = {}", "{} < {}", "{} IS NULL", "NOT {}", "{} OR {}",
+                 "{} IS DISTINCT FROM {}", "CASE WHEN {} THEN {} END", "{} IN ({}, {})", "{} IS NOT FALSE"]
+
+        def condition(depth):
+            if depth == 0:
+                return f"({rng.choice(leaves)})"
+            return f"({rng.choice(forms).format(*(condition(rng.randrange(depth)) for _ in range(3)))})"
+
+        for test in [f"COALESCE({leaf}, s.contains_nan)" for leaf in leaves] + [condition(3) for _ in range(150)]:
+            self.assertIsInstance(self.same(
+                "SELECT count(*), sum(f.data_file_id) FROM ducklake_data_file f LEFT JOIN ducklake_file_column_stats s "
+                f"ON s.data_file_id = f.data_file_id AND s.table_id = {TABLE} AND s.column_id = 3 "
+                f"WHERE f.table_id = {TABLE} AND {test}"), list)
+
+    def test_a_list_of_intervals(self):
+        listed = ", ".join(["'1 month'", "'1 day -1 hour'", *(f"'{hours} hours'" for hours in range(0, 700, 2))])
+        self.assertEqual(self.same("SELECT count(*), interval '30 days'::text a, interval '1 month'::text b FROM "
+                                   f"generate_series(0, 35000) n WHERE n * interval '1 hour' IN ({listed})"),
+                         [(352, "30 days", "1 mon")])
+
     def test_client_forms_skip_packs(self):
         for query in (file_lists.by_integer(TABLE, 900, 50), file_lists.by_membership(TABLE, 900),
                       file_lists.by_timestamp(TABLE, "2020-01-01 03:20:00")):
