@@ -87,7 +87,8 @@ absl::Status PrintReport(const admin::Report& report, const std::vector<admin::C
     return absl::OkStatus();
   };
   const bool has_remarks = layout != admin::Layout::kRows && layout != admin::Layout::kLines;
-  VARVE_RETURN_IF_ERROR(print(report.warnings, /*as_remarks=*/false));
+  for (const std::string& warning : report.warnings)
+    std::fprintf(stderr, "warning: %s\n", OneLine(warning).c_str());
   VARVE_RETURN_IF_ERROR(print(report.preface, has_remarks));
   if (ShowsRows(layout, !report.rows.empty(), format)) {
     VARVE_RETURN_IF_ERROR(PrintReportRows(report, columns, format, &out));

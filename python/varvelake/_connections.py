@@ -41,6 +41,7 @@ def is_in_transaction(connection: DuckDBPyConnection) -> bool:
         first, second = (connection.execute(query).fetchall() for _ in range(2))
     except duckdb.TransactionException:  # it is aborted
         return True
+    connection.execute("")  # so that a fetch of the ended result fails, and does not just return no rows
     return bool(first == second)
 
 

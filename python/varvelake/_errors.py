@@ -49,6 +49,8 @@ def error_of(exit_code: int, message: str) -> Error:
         return NotFound(missing[1])
     if re.match(r"varve: there is no lake .* yet", message):
         return NotFound("the catalog has no lake yet; pass data_path to create one")
+    if command := re.match(r"varve: (varve .*) has no flag --(format|server);", message):
+        return InvalidArgument(f"run cannot call this command; use '{command[1]}' in a shell")
     if re.match(r"varve: (permission denied|cannot log in to .*password)", message):
         exit_code = REFUSED
     kinds = {2: InvalidArgument, 3: NotFound, 4: NotFound, 6: Unavailable, 9: AlreadyExists, REFUSED: Refused}

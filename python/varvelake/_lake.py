@@ -3,31 +3,26 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import subprocess
 import warnings
 from collections.abc import Sequence
 from datetime import date, timedelta
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 from . import _program
 from ._address import Address, identifier
 from ._connections import close_connection, is_in_transaction, is_open, new_connection
 from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, InvalidArgument, NotFound, Refused, Unavailable
 from ._local_server import LocalServer, create, is_missing, stop_displaced_servers, turn_to_open
+from ._rows import Rows, report_of, rows_of
 
 if TYPE_CHECKING:
     from ._connections import DuckDBPyConnection
 
 PathName = str | os.PathLike[str]
-Rows = list[dict[str, Any]]
 AnyLake = TypeVar("AnyLake", bound="Lake")
-
-
-def rows_of(output: str) -> Rows:
-    return [json.loads(line) for line in output.split("\n") if line]
 
 
 class Lake:
@@ -129,7 +124,7 @@ class Lake:
             findings = (": ".join(str(value) for value in row.values() if value is not None)
                         for row in rows_of(done.stdout) if row.get("health") != "good")
             raise Error(done.stderr + "\n".join(findings))
-        return rows_of(done.stdout)
+        return report_of(command, done.stdout)
 
     def golden(self, *, at: int | None = None) -> str:
         """The definitions and row counts, as stable text."""
@@ -155,7 +150,7 @@ class Lake:
         for row in self._query(query if schema is None else query.replace("current.", f"{identifier(schema)}.")):
             if not os.path.exists(row["value"]):
                 warnings.warn(f"the data path {row['value']} is missing; if it has moved, run('relocate', PATH) "
-                              "before you write", stacklevel=3)
+                              "before you write; a lake with branches or tags needs a link there instead", stacklevel=3)
         for check in rows_of(self._call("doctor", [], format="json").stdout):
             if check["about"] == "ownership" and "is a copy" in check["found"]:
                 warnings.warn("this catalog is a copy, and may share its data path with the original: "

@@ -1,14 +1,16 @@
 """Runs the bundled program."""
 
 import os
+import re
 import signal
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
+import warnings
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import date, datetime, time
 from pathlib import Path
 
-from ._errors import FINDINGS, error_of
+from ._errors import FINDINGS, InvalidArgument, error_of
 
 PROGRAM = Path(__file__).resolve().parent / "bin" / "varve"
 
@@ -18,6 +20,8 @@ def text_of(value: object) -> str:
     if isinstance(value, date):
         moment = datetime.combine(value, value.timetz() if isinstance(value, datetime) else time())
         return str(moment.astimezone())
+    if value is None or isinstance(value, Iterable) and not isinstance(value, str):
+        raise InvalidArgument(f"expected a text, a number, a path or a time, not {value!r}")
     return str(value)
 
 
@@ -37,6 +41,8 @@ def run(command: str, arguments: Sequence[object], options: Mapping[str, object]
                           encoding="utf-8", errors="surrogateescape")
     if done.returncode not in (0, FINDINGS):
         raise error_of(done.returncode, done.stderr)
+    for warning in re.findall("(?m)^warning: (.*)", done.stderr):
+        warnings.warn(warning, stacklevel=4)
     return done
 
 

@@ -5,6 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import duckdb
 import pytest
 import varvelake
 
@@ -86,3 +87,12 @@ def test(varve_lake, loaded, varve_golden):
     varve_golden("g")""")
     subprocess.run([sys.executable, "-m", "pytest", "--varve-update-golden"], cwd=tmp_path, check=True)
     assert "main.t: 3 rows" in (tmp_path / "g").read_text()
+
+
+def test_a_result_that_a_check_has_closed_is_not_taken_for_empty(varve_branch, varve_golden, tmp_path):
+    varve_branch.duckdb().sql("CREATE TABLE t AS FROM range(3)")
+    (tmp_path / "g").write_text(varve_branch.golden())
+    result = varve_branch.duckdb().execute("FROM t")
+    varve_golden(tmp_path / "g")
+    with pytest.raises(duckdb.InvalidInputException, match="No open result"):
+        result.fetchall()

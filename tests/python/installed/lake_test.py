@@ -2,6 +2,7 @@
 
 import contextlib
 import datetime
+import decimal
 import pickle
 import re
 import subprocess
@@ -220,3 +221,25 @@ def test_a_server_with_passwords(lake):
                 varvelake.open("lake.varve")
         finally:
             server.kill()
+
+
+def test_rows_keep_their_columns_and_digits(lake):
+    long = "12345678901234567890.123"
+    assert lake.run("sql", c=f"SELECT 0.1::float8 AS a, {long} AS a, '7' AS a_") == [
+        {"a": 0.1, "a__": decimal.Decimal(long), "a_": "7"}]
+    lake.duckdb().sql("DROP TABLE t")
+    assert {"relation": "ducklake_table", "added": 1, "ended": 0} in lake.run("undrop", "t")
+
+
+def test_what_is_no_argument_is_refused(lake):
+    for call in lambda: lake.branch(None), lambda: lake.run("merge", "b", exclude=["t"]):
+        with pytest.raises(varvelake.InvalidArgument, match="expected a text"):
+            call()
+    with pytest.raises(varvelake.InvalidArgument, match="'varve export' in a shell"):
+        lake.run("export", to="csv:out")
+
+
+def test_a_command_passes_its_warnings_on(lake, tmp_path):
+    next(tmp_path.rglob("*.parquet")).unlink()
+    with pytest.warns(UserWarning, match="files are not there"):
+        lake.run("relocate", "typo")
