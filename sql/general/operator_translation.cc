@@ -1,6 +1,7 @@
 // Operators: which two types they take, and what DuckDB must do to answer as PostgreSQL does.
 
 #include <algorithm>
+#include <cassert>
 
 #include "base/status.h"
 #include "sql/general/bounded_functions.h"
@@ -73,7 +74,7 @@ absl::StatusOr<Expression> Translator::Compare(std::string_view op, Expression l
     // Blanks behind a character(n) do not count.
     const auto compared = [](const Expression& text, Oid other) {
       const bool is_padded =
-          text.type.oid == kBpcharOid || (other == kBpcharOid && text.type.oid != kTextOid);
+          text.type.oid == kBpcharOid || (other == kBpcharOid && text.type.oid == kVarcharOid);
       return is_padded ? StrCat("rtrim(", text.sql, ", ' ')") : text.sql;
     };
     return answer(compared(left, b), compared(right, a));
@@ -93,6 +94,24 @@ absl::StatusOr<Expression> Translator::Compare(std::string_view op, Expression l
   }
   const std::string_view shown = op.find("DISTINCT") != std::string_view::npos ? "=" : op;
   return NoOperator(shown, &left, right, location);
+}
+
+absl::Status Translator::UnifyToCompare(std::vector<Expression>* operands) {
+  assert(operands->size() >= 2);
+  const Oid a = operands->front().type.oid;
+  const Oid b = operands->back().type.oid;
+  const auto has = [&](Oid type) { return a == type || b == type; };
+  Oid type = kNoType;
+  if (a != b && IsNumberType(a) && IsNumberType(b)) {
+    type = HigherNumber(operands->front(), operands->back());
+  } else if (a != b && IsTextType(a) && IsTextType(b)) {
+    type = has(kBpcharOid) && has(kVarcharOid) ? kBpcharOid : kTextOid;
+  }
+  for (Expression& operand : *operands) {
+    if (type == kNoType) break;
+    VARVE_ASSIGN_OR_RETURN(operand, CoerceTo(std::move(operand), {type}));
+  }
+  return Unify(operands, "IN").status();
 }
 
 // (a, b) < (c, d): a < c OR (a = c AND b < d). DuckDB's own comparison of rows gives false where a
@@ -349,132 +368,6 @@ absl::StatusOr<Expression> Translator::Operate(std::string_view op, Expression l
     return result;
   }
   return NoOperator(op, &left, right, location);
-}
-
-absl::StatusOr<Expression> Translator::TranslateIn(const PgQuery__AExpr& node,
-                                                   std::span<PgQuery__Node* const> items,
-                                                   Scope* scope) {
-  const bool is_negated = OperatorOf(node) == "<>";
-  if (node.lexpr->node_case == PG_QUERY__NODE__NODE_ROW_EXPR) {
-    Expression result;
-    for (const PgQuery__Node* item : items) {
-      if (item->node_case != PG_QUERY__NODE__NODE_ROW_EXPR) {
-        return ErrorAt(node.location, sqlstate::kFeatureNotSupported,
-                       "a row can be compared with rows only");
-      }
-      VARVE_ASSIGN_OR_RETURN(Expression equal, CompareRows("=", *node.lexpr->row_expr,
-                                                           *item->row_expr, scope, node.location));
-      Combine(equal, &result);
-      StrAppend(&result.sql, result.sql.empty() ? "" : " OR ", equal.sql);
-    }
-    result.type = {kBoolOid};
-    result.sql = StrCat(is_negated ? "(NOT (" : "((", result.sql, "))");
-    return result;
-  }
-  VARVE_ASSIGN_OR_RETURN(Expression left, TranslateExpression(node.lexpr, scope));
-  VARVE_ASSIGN_OR_RETURN(std::vector<Expression> all, TranslateList(items, scope));
-  const auto is_integer = [](const Expression& e) { return IsIntegerType(e.type.oid); };
-  all.push_back(left);
-  Expression result;
-  result.location = node.location;
-  if (!std::all_of(all.begin(), all.end(), is_integer)) {
-    for (const Expression& item : all) {
-      if (!item.is_unknown() && IsOidType(item.type.oid)) {
-        // By number: what all of them have.
-        for (const PgType type{item.type.oid}; Expression & other : all) {
-          VARVE_ASSIGN_OR_RETURN(other, CoerceTo(std::move(other), type));
-          other = AsOid(std::move(other));
-          other.type = {kInt8Oid};
-        }
-        break;
-      }
-    }
-    if (const absl::Status unified = Unify(&all, "IN").status(); !unified.ok()) {
-      if (SqlErrorOf(unified).state != sqlstate::kDatatypeMismatch) return unified;
-      // Without a common type, PostgreSQL compares with each item.
-      std::vector<std::string> tests;
-      for (const Expression& item : std::span(all).first(items.size())) {
-        VARVE_ASSIGN_OR_RETURN(const Expression test,
-                               Compare(is_negated ? "<>" : "=", left, item, node.location));
-        Combine(test, &result);
-        tests.push_back(test.sql);
-      }
-      result.type = {kBoolOid};
-      result.sql = StrCat("(", StrJoin(tests, is_negated ? " AND " : " OR "), ")");
-      return result;
-    }
-  }
-  std::string list;
-  for (size_t i = 0; i + 1 < all.size(); ++i) {
-    Combine(all[i], &result);
-    StrAppend(&list, i == 0 ? "" : ", ", OrderOf(all[i]));
-  }
-  Combine(left, &result);
-  result.type = {kBoolOid};
-  result.sql = StrCat("(", OrderOf(all.back()), is_negated ? " NOT IN (" : " IN (", list, "))");
-  return result;
-}
-
-// x = ANY (array), x <> ALL (array).
-absl::StatusOr<Expression> Translator::TranslateAnyOf(const PgQuery__AExpr& node, Scope* scope) {
-  // = ANY and <> ALL are IN and NOT IN.
-  const bool is_any = node.kind == PG_QUERY__A__EXPR__KIND__AEXPR_OP_ANY;
-  const bool is_in = OperatorOf(node) == (is_any ? "=" : "<>");
-  if (is_in && node.rexpr->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR &&
-      node.rexpr->a_array_expr->n_elements > 0) {
-    const PgQuery__AArrayExpr& array = *node.rexpr->a_array_expr;
-    return TranslateIn(node, ListOf(array.n_elements, array.elements), scope);
-  }
-  VARVE_ASSIGN_OR_RETURN(Expression left, TranslateExpression(node.lexpr, scope));
-  VARVE_ASSIGN_OR_RETURN(Expression right, TranslateExpression(node.rexpr, scope));
-  const std::string_view op = OperatorOf(node);
-  if (right.is_unknown()) {
-    const Oid element =
-        left.is_unknown() || left.type.oid == kVarcharOid ? Oid{kTextOid} : left.type.oid;
-    VARVE_ASSIGN_OR_RETURN(const PgType array, ArrayTypeOf(element, node.location));
-    VARVE_ASSIGN_OR_RETURN(right, CoerceTo(std::move(right), array));
-  }
-  if (!IsArrayType(right.type.oid)) {
-    return ErrorAt(node.location, sqlstate::kWrongObjectType,
-                   "op ANY/ALL (array) requires array on right side");
-  }
-  right = AsList(std::move(right));
-  Expression element = right;
-  element.type = {FindPgType(right.type.oid)->element};
-  element.form = Form::kPlain;
-  element.sql = "a.x";
-  element.is_constant = false;
-  Expression result = ResultOf(left, right, kBoolOid, node.location);
-  VARVE_ASSIGN_OR_RETURN(const Expression comparison, Operate(op, left, element, node.location));
-  if (const std::string plain = StrCat("(", left.sql, " ", op, " a.x)");
-      is_in && comparison.sql == plain) {
-    // ANY makes a subquery, which DuckDB does not take everywhere. A NULL among the elements makes
-    // unknown what is not found.
-    SharedOperands shared;
-    if (!right.is_constant || left.sql.size() > right.sql.size()) shared.Share({&left, &right});
-    result.sql = StrCat("CASE WHEN list_contains(", right.sql, ", ", left.sql, ") THEN ",
-                        is_any ? "true" : "false", " WHEN len(", right.sql, ") = 0 OR (", left.sql,
-                        " IS NOT NULL AND NOT list_contains(list_transform(", right.sql,
-                        ", lambda e : e IS NULL), true)) THEN ", is_any ? "false" : "true", " END");
-    result.sql = shared.Around(std::move(result.sql));
-    return result;
-  }
-  // Any other operator, element by element. One that decides goes before a NULL, and that before
-  // the answer of an empty array. The operands are fields, as a lambda cannot have subqueries.
-  if (left.is_unknown()) {
-    VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), element.type));
-  }
-  Expression operand = left;
-  operand.sql = "struct_extract(o, 'l')";
-  element.sql = "x";
-  VARVE_ASSIGN_OR_RETURN(const Expression test, Operate(op, operand, element, node.location));
-  const std::string_view decides = is_any ? "true" : "false";
-  result.sql = StrCat("list_extract(list_transform(list_transform([struct_pack(l := ", left.sql,
-                      ", r := ", right.sql,
-                      ")], lambda o : list_transform(struct_extract(o, 'r'), lambda x : ", test.sql,
-                      ")), lambda t : CASE WHEN list_contains(t, ", decides, ") THEN ", decides,
-                      " WHEN list_count(t) = len(t) THEN NOT ", decides, " END), 1)");
-  return result;
 }
 
 absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& node, Scope* scope) {

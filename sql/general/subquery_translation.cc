@@ -136,8 +136,7 @@ absl::StatusOr<Expression> Translator::TranslateSubLink(const PgQuery__SubLink& 
       output.literal.reset();
     }
     std::vector<Expression> both = {std::move(tests[i]), std::move(output)};
-    const bool are_texts = IsTextType(both[0].type.oid) && IsTextType(both[1].type.oid);
-    if (!Unify(&both, "IN").ok() && !are_texts) {
+    if (!UnifyToCompare(&both).ok()) {
       return NoOperator(link.n_oper_name == 0 ? "=" : LastName(link.n_oper_name, link.oper_name),
                         &both[0], both[1], link.location);
     }

@@ -175,6 +175,10 @@ class Translator {
                                                         Scope* scope);
   // Coerces all to their common type, and gives that.
   absl::StatusOr<PgType> Unify(std::vector<Expression>* expressions, std::string_view what);
+  // The same for the type in which Compare takes the first and each other, which have one type.
+  absl::Status UnifyToCompare(std::vector<Expression>* operands);
+  // Whether the first is among the others, once these have `type`.
+  absl::StatusOr<Expression> TestList(std::vector<Expression> operands, Oid type);
   void ReferToLifetime(const ScopeColumn& column, const ScanColumn& scanned,
                        const PgQuery__ColumnRef* reference, Expression* expression);
   Expression ReferenceTo(const ScopeColumn& column, const Scope& at, Scope* scope,

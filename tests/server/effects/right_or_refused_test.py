@@ -44,6 +44,18 @@ class RightOrRefusedTest(ComparedTest):
             expressions = expressions.strip().replace("\n", ";").split(";")
         self.assertGreater(self.agree(*(f"SELECT {expression}" for expression in expressions)), 0)
 
+    def test_a_list_of_another_type_is_compared_as_its_items_are(self):
+        families = (["0.1", "0.1::real", "0.1::float8", "16777217", "16777217::bigint", "16777216::real"],
+                    ["'a '::text", "'a '::varchar", "'a'::char(3)", "'a'::text", "'a '::name"],
+                    ["date '2020-01-01'", "timestamp '2020-01-01 00:00:01'", "timestamptz '2020-01-01'"])
+        forms = ("x IN ({0}), x IN ({0}, {0}), x NOT IN ({0}, NULL), x IN (y, y), x IN (y, {0}, {0}), "
+                 "x = ANY(ARRAY[{0}]), x <> ALL(ARRAY[y, y]), x > ANY(ARRAY[y]), x IN (SELECT {0}), "
+                 "x > ALL(SELECT {0}), (x, 1) IN (SELECT {0}, 1), (x, 1) IN ((y, 1)), x = y, "
+                 "CASE x WHEN y THEN 1 END, nullif(x, y) IS NULL")
+        for family in families:
+            self.select([f"{forms.format(b)} FROM (SELECT {a} AS x, {b} AS y) t"
+                         for a, b in itertools.product(family, repeat=2)])
+
     def test_intervals(self):
         literals = ["'3' day", "'1' year to month", "'1 2:03' minute to second", "'1 2:03:04.567' day to second(2)",
                     "'-2 +03:00'", "'-2 03:00'", "'2 -03:00'", "'1 2:03:04' day to hour", "'34 years 5 mons -3 days'"]
