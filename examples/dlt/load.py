@@ -1,4 +1,7 @@
-"""Loads the new orders of a CSV file (id, amount), and fails if one has no amount. Usage: load.py CSV DATA_PATH"""
+"""Loads the new orders of a CSV file (id, amount), and fails if one is missing or has no amount.
+
+Usage: load.py CSV DATA_PATH
+"""
 
 import csv
 import os
@@ -33,6 +36,9 @@ def main(path: str, data_path: str) -> None:
         pipeline.run(orders)
         with pipeline.sql_client() as client:
             (incomplete,), = client.execute_sql("SELECT count(*) FROM orders WHERE amount IS NULL")
+            loaded = {key for key, in client.execute_sql("SELECT id FROM orders")}
+    if missing := sum(order["id"] not in loaded for order in read_orders(path)):
+        sys.exit(f"the audit failed: dlt's cursor has skipped {missing} orders; restore the whole schema, not a table")
     if incomplete:
         sys.exit(f"the audit failed: {incomplete} orders have no amount")
 

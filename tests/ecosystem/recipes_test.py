@@ -70,6 +70,21 @@ class RecipesTest(unittest.TestCase):
         self.check_loads(python_of("loaders"), "load.py", "orders.csv", self.server.data_path(), audit="audit failed")
 
     @in_namespace
+    def test_dlt_publishes_no_gap_after_a_restore(self):
+        self.start("dlt", "loader", ", METADATA_SCHEMA 'ducklake'")
+        load = "../publish.sh", python_of("loaders"), "load.py", "orders.csv", self.server.data_path()
+        for orders in 20, 40:
+            self.set_orders(orders)
+            self.server.varve("tag", "create", f"before{orders}")
+            self.run_tool(*load)
+        self.set_orders(60)
+        self.server.varve("restore", "analytics.orders", "--to-tag=before40")
+        self.run_tool(*load, failure="skipped 20 orders")
+        self.server.varve("restore", "--schema=analytics", "--to-tag=before40")
+        self.run_tool(*load)
+        self.assert_loaded(60)
+
+    @in_namespace
     def test_sqlmesh_loses_no_row_after_a_failed_audit_and_a_discarded_environment(self):
         self.start("sqlmesh", "mesh")
         sqlmesh = python_of("loaders"), THIRD_PARTY / "loaders" / "packages" / "bin" / "sqlmesh"
