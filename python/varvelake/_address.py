@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import dataclasses
+import os
+import pwd
 import re
 import uuid
 from urllib.parse import unquote, urlsplit
 
 from ._errors import InvalidArgument
+
+__tracebackhide__ = True  # pytest would print arguments, which have passwords
 
 
 def literal(text: str) -> str:
@@ -38,6 +42,10 @@ class Address:
         except ValueError:
             raise InvalidArgument("expected postgresql://[USER[:PASSWORD]@]HOST[:PORT][/LAKE][?NAME=VALUE]") from None
         parameters = {name: unquote(value) for name, value in given.items() if value is not None}
+        try:
+            pwd.getpwuid(os.geteuid())
+        except KeyError:  # as in many containers; libpq then has no default
+            parameters.setdefault("user", os.environ.get("PGUSER", str(os.geteuid())))
         return Address(parameters, metadata_schema, parameters.pop("password", None))
 
     def is_of_ref(self) -> bool:
@@ -48,6 +56,13 @@ class Address:
         database = f"{self.parameters['dbname'].partition('@')[0]}@{name}~{ref_id}"
         marked = f"{uuid.uuid4().hex[:12]} {self.parameters.get('application_name', 'varvelake')}"
         return dataclasses.replace(self, parameters=self.parameters | {"dbname": database, "application_name": marked})
+
+    def with_search_path(self) -> Address:
+        if self.metadata_schema in (None, "public"):
+            return self
+        schema = re.sub(r"([\s\\])", r"\\\1", identifier(str(self.metadata_schema)))
+        options = f"{self.parameters.get('options', '')} -csearch_path={schema}"
+        return dataclasses.replace(self, parameters=self.parameters | {"options": options})
 
     def conninfo(self) -> str:
         return " ".join(name + "='" + value.replace("\\", "\\\\").replace("'", "\\'") + "'"

@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from duckdb import DuckDBPyConnection as DuckDBPyConnection  # type: ignore[import]
 
+__tracebackhide__ = True  # pytest would print arguments, which have passwords
+
 
 def new_connection(attach_as_lake: str) -> DuckDBPyConnection:
     """Cursors start in the database that has the name of the first one. In memory, their tables would be lost."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import os
 import subprocess
 import warnings
@@ -12,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, TypeVar
 
 from . import _program
-from ._address import Address, identifier
+from ._address import Address
 from ._connections import close_connection, is_in_transaction, is_open, new_connection
 from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, InvalidArgument, NotFound, Refused, Unavailable
 from ._local_server import LocalServer, create, is_missing, stop_displaced_servers, turn_to_open
@@ -21,8 +22,12 @@ from ._rows import Rows, report_of, rows_of
 if TYPE_CHECKING:
     from ._connections import DuckDBPyConnection
 
+__tracebackhide__ = True  # pytest would print arguments, which have passwords
+
 PathName = str | os.PathLike[str]
 AnyLake = TypeVar("AnyLake", bound="Lake")
+
+COMMANDS_OF_ALL_SCHEMAS = ("checkpoint", "promote", "user")
 
 
 class Lake:
@@ -115,6 +120,8 @@ class Lake:
 
     def run(self, command: str, /, *arguments: object, **flags: object) -> Rows:
         """Runs a command that takes --server and --format, and returns its rows. Findings are an Error."""
+        if "format" in flags or "server" in flags:
+            raise InvalidArgument("run chooses the format and the server itself")
         if command == "relocate":
             arguments = tuple(absolute(str(path)) for path in arguments)
         done = self._call(command, arguments, format="json", **flags)
@@ -143,11 +150,20 @@ class Lake:
         if self._server is not None and not self._server.is_in_place():
             raise Unavailable(f"{self._server.catalog} was moved, removed or replaced; open the lake again")
 
+    def _find_schema(self, may_create: bool) -> None:
+        """The server takes the only lake in any schema, while DuckDB would look in public, or create one there."""
+        query = "SELECT schemaname FROM pg_tables WHERE tablename = 'ducklake_snapshot'"
+        schemas = [row["schemaname"] for row in self._query(query)]
+        if self._address.metadata_schema is None and len(schemas) == 1:
+            self._address = dataclasses.replace(self._address, metadata_schema=schemas[0])
+        named = self._address.metadata_schema
+        if (named or "public") not in schemas and not (may_create and (named or not schemas)):
+            self._call("log", [], limit=1)  # for the server's error
+
     def _warn_of_data_path(self) -> None:
-        schema = self._address.metadata_schema
         query = ("SELECT value FROM current.ducklake_metadata WHERE key = 'data_path' AND value LIKE '/%'"
                  " AND EXISTS (SELECT 1 FROM current.ducklake_data_file WHERE path_is_relative)")
-        for row in self._query(query if schema is None else query.replace("current.", f"{identifier(schema)}.")):
+        for row in self._query(query):
             if not os.path.exists(row["value"]):
                 warnings.warn(f"the data path {row['value']} is missing; if it has moved, run('relocate', PATH) "
                               "before you write; a lake with branches or tags needs a link there instead", stacklevel=3)
@@ -159,8 +175,12 @@ class Lake:
 
     def _call(self, command: str, arguments: Sequence[object], /, **flags: object) -> subprocess.CompletedProcess[str]:
         self._check_open()
-        options = dict(server=self.conninfo, metadata_schema=self._address.metadata_schema, **flags)
-        return _program.run(command, arguments, options, self._address.password)
+        options: dict[str, object] = {"server": self.conninfo}
+        if command == "sql":
+            options["server"] = self._address.with_search_path().conninfo()
+        elif command not in COMMANDS_OF_ALL_SCHEMAS or flags.get("slot") is not None:
+            options["metadata_schema"] = self._address.metadata_schema
+        return _program.run(command, arguments, options | flags, self._address.password)
 
     def _connect(self, data_path: str | None = None) -> DuckDBPyConnection:
         self._check_open()
@@ -176,8 +196,7 @@ class Lake:
         return bool(self._query(query))
 
     def _query(self, query: str) -> Rows:
-        options = {"server": self.conninfo, "format": "json", "c": query}
-        return rows_of(_program.run("sql", [], options, self._address.password).stdout)
+        return self.run("sql", c=query)
 
 
 class Branch(Lake):
@@ -229,9 +248,8 @@ def absolute(data_path: PathName | None) -> str | None:
 def attached(lake: Lake, data_path: str | None) -> Lake:
     """DuckDB creates a missing lake in its own version, and refuses another data path than that of an existing one."""
     try:
-        if data_path is None:
-            lake._call("log", [], limit=1)
-        else:
+        lake._find_schema(may_create=data_path is not None)
+        if data_path is not None:
             lake._connect(data_path)
     except BaseException as error:
         lake.close()

@@ -12,6 +12,8 @@ from pathlib import Path
 
 from ._errors import FINDINGS, InvalidArgument, error_of
 
+__tracebackhide__ = True  # pytest would print arguments, which have passwords
+
 PROGRAM = Path(__file__).resolve().parent / "bin" / "varve"
 
 

@@ -6,6 +6,7 @@ import decimal
 import pickle
 import re
 import subprocess
+import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -199,7 +200,9 @@ def test_names_and_paths_stay_text(tmp_path):
     assert len(list((tmp_path / f"{ODD} data").rglob("*.parquet"))) == 1
 
 
-def test_a_server_with_passwords(lake):
+def test_a_server_with_passwords(lake, tmp_path):
+    lake.run("sql", c="CREATE USER bo PASSWORD 'pw'")
+    lake.run("sql", c="GRANT SELECT ON t TO bo")
     lake.close()
     password = ODD.replace("é", "\\")
     subprocess.run(["varve", "user", "add", "ana", "--role=writer", "--catalog=lake.varve"], input=password, text=True,
@@ -217,6 +220,13 @@ def test_a_server_with_passwords(lake):
                 assert "%41" not in remote.conninfo
             with pytest.raises(varvelake.Refused, match="password"):
                 varvelake.connect(f"postgresql://ana:wrong@{address}")
+            test = tmp_path / "own_test.py"
+            test.write_text("def test(varve_lake): pass")
+            report = subprocess.run([sys.executable, "-m", "pytest", test, f"--varve-lake=ana:sekret@{address}"],
+                                    capture_output=True, text=True).stdout
+            assert "Refused" in report and "sekret" not in report
+            with varvelake.connect(f"postgresql://bo:pw@{address}") as limited:
+                assert count(limited) == 101
             with pytest.raises(varvelake.Unavailable, match="varvelake.connect"):
                 varvelake.open("lake.varve")
         finally:
@@ -243,3 +253,17 @@ def test_a_command_passes_its_warnings_on(lake, tmp_path):
     next(tmp_path.rglob("*.parquet")).unlink()
     with pytest.warns(UserWarning, match="files are not there"):
         lake.run("relocate", "typo")
+
+
+def test_the_only_lake_is_found_in_any_schema(tmp_path):
+    catalog, data = tmp_path / "lake", tmp_path / "data"
+    with varvelake.open(catalog, data, metadata_schema="My lake") as lake:
+        lake.duckdb().sql("CREATE TABLE t AS FROM range(50)")
+    for data_path in None, data:
+        with varvelake.open(catalog, data_path) as lake:
+            assert count(lake) == 50
+    with varvelake.open(catalog, tmp_path / "more", metadata_schema="other") as other:
+        other.run("checkpoint", "create", tmp_path / "backup")
+        assert other.run("sql", c="SELECT count(*) FROM ducklake_table") == [{"count": 0}]
+        with pytest.raises(varvelake.InvalidArgument, match="My lake"):
+            varvelake.open(catalog, data)
