@@ -130,4 +130,14 @@ absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view
   return nested.empty() ? absl::OkStatus() : RefuseOrphanSearch(nested.front());
 }
 
+absl::Status CheckHasNoCopy(const Catalog& catalog, const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  const FoundRecords found = ReadOwnerRecords(data_path, view, lineage).value_or(FoundRecords());
+  if (found.copies.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(StrCat("the catalog ", found.copies.front().home,
+                                              " uses the same files; once it is gone, delete ",
+                                              data_path, kOwnerRecordName, ".copies"));
+}
+
 }  // namespace varve

@@ -33,4 +33,7 @@ absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const Read
 // lists.
 absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view);
 
+// FailedPrecondition: a copy or a former owner of this lake has its record in the data path.
+absl::Status CheckHasNoCopy(const Catalog& catalog, const ReadView& view);
+
 }  // namespace varve

@@ -151,7 +151,7 @@ absl::StatusOr<FoundRecords> OwnerRecordFile::Read() const {
                          ReadRecordFile(folder_.get(), path_ + kCopiesSuffix));
   const std::string& lake = found.own.has_value() ? found.own->lake : lake_;
   for (const OwnerRecord& copy : copies) {
-    if (copy.lake != lake && copy.id != lineage_.id()) found.others.push_back(copy);
+    if (copy.id != lineage_.id()) (copy.lake == lake ? found.copies : found.others).push_back(copy);
   }
   return found;
 }

@@ -50,6 +50,7 @@ bool IsAtHomeOf(const OwnerRecord& record, const Catalog& catalog);
 struct FoundRecords {
   std::optional<OwnerRecord> own;   // of its lake
   std::vector<OwnerRecord> others;  // of other lakes with the same data path, and their copies
+  std::vector<OwnerRecord> copies;  // the other catalogs of its lake, but for the owner
 };
 
 class OwnerRecordFile {

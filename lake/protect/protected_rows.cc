@@ -183,6 +183,11 @@ std::vector<FileHolder> ProtectedRows::AllHolders(const FileOwnership& ownership
   return holders;
 }
 
+absl::Status ProtectedRows::CheckHasNoNeighbor() const {
+  VARVE_RETURN_IF_ERROR(CheckIsAloneInDataPath(catalog_, rows_.base()));
+  return check_neighbors_ ? check_neighbors_() : absl::OkStatus();
+}
+
 absl::Status ProtectedRows::CheckKnowsDataPath() const {
   if (knowledge_ == nullptr ||
       !catalog_.listener<Relocations>().HasMovedSince(knowledge_->read_at)) {
@@ -298,7 +303,7 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
     VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
     // Else keeper rows name every stored file.
     if (!ownership.hides_orphans()) {
-      VARVE_RETURN_IF_ERROR(CheckIsAloneInDataPath(catalog_, rows_.base()));
+      VARVE_RETURN_IF_ERROR(CheckHasNoNeighbor());
     }
   }
   if (catalog_.main() != nullptr ||

@@ -19,12 +19,14 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -54,6 +56,13 @@ class ProtectedRows {
   // A client that has missed a relocation may neither add nor delete files (also stale_clients.h).
   // `of_client` outlives this.
   void TrackDataPath(DataPathKnowledge* of_client) { knowledge_ = of_client; }
+  absl::Status CheckKnowsDataPath() const;
+
+  // Other lakes are known by their owner records. `check` fails for one that may have none.
+  void SetNeighborCheck(std::function<absl::Status()> check) {
+    check_neighbors_ = std::move(check);
+  }
+  absl::Status CheckHasNoNeighbor() const;
 
   // Other clients search for orphans in another way (keeper_rows.h).
   void set_is_duckdb(bool is_duckdb) { is_duckdb_ = is_duckdb; }
@@ -92,7 +101,6 @@ class ProtectedRows {
   // Asks storage each time, until it binds clients. FailedPrecondition: it has begun to, so the
   // scans of one query might not agree.
   absl::StatusOr<FileOwnership> FindOwnership() const;
-  absl::Status CheckKnowsDataPath() const;
   absl::Status NoteScan(const RelationSchema& relation, const ScanOptions& options) const;
   // None on a ref, which is younger than the last relocation.
   absl::StatusOr<std::vector<std::string>> FormerDataPaths() const;
@@ -117,6 +125,7 @@ class ProtectedRows {
   const Catalog& catalog_;
   RowTransaction& rows_;
   DataPathKnowledge* knowledge_ = nullptr;
+  std::function<absl::Status()> check_neighbors_;
   bool is_duckdb_ = true;
   mutable std::atomic<bool> has_listed_data_files_ = false;  // as a search for orphans does
   mutable LargeExpiry expiry_;

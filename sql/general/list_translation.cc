@@ -1,14 +1,15 @@
 // The part of Translator that tests a value against a list or an array.
 
 #include <algorithm>
+#include <functional>
+#include <optional>
+#include <span>
+#include <vector>
 
 #include "base/status.h"
-#include "sql/general/bounded_functions.h"
 #include "sql/general/operands.h"
-#include "sql/general/pattern_text.h"
 #include "sql/general/shared_operands.h"
 #include "sql/general/translator.h"
-#include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -17,6 +18,7 @@ namespace {
 
 std::optional<Oid> TypeOfList(std::span<const Expression> items) {
   std::vector<const Expression*> pointers;
+  pointers.reserve(items.size());
   for (const Expression& item : items) pointers.push_back(&item);
   const absl::StatusOr<PgType> type = CommonType(pointers, "IN");
   return type.ok() ? std::optional(type->oid) : std::nullopt;

@@ -21,7 +21,9 @@ namespace {
 
 // The client deletes what a clean-up and an orphan search would, so all their holders count, except
 // the readers of the lake itself.
-absl::Status CheckNobodyNeedsFiles(const Catalog& catalog, const ReadView& view) {
+absl::Status CheckNobodyNeedsFiles(const LakeTransaction& lake) {
+  const Catalog& catalog = lake.protected_rows.catalog();
+  const ReadView& view = lake.rows.base();
   const auto held_by = [](std::string_view holder) {
     return absl::FailedPreconditionError(StrCat("some are held by ", holder));
   };
@@ -39,7 +41,8 @@ absl::Status CheckNobodyNeedsFiles(const Catalog& catalog, const ReadView& view)
   if (ownership.holder.has_value() || ownership.hides_orphans()) {
     return absl::FailedPreconditionError(ownership.Explanation());
   }
-  return CheckIsAloneInDataPath(catalog, view);
+  VARVE_RETURN_IF_ERROR(CheckHasNoCopy(catalog, view));
+  return lake.protected_rows.CheckHasNoNeighbor();
 }
 
 absl::Status CheckMayDropLake(const LakeTransaction& lake) {
@@ -51,7 +54,8 @@ absl::Status CheckMayDropLake(const LakeTransaction& lake) {
   if (lake.is_read_only || !lake.permitted.rights().may_drop_lake) {
     return absl::PermissionDeniedError("this session may not drop the lake");
   }
-  return CheckNobodyNeedsFiles(lake.protected_rows.catalog(), lake.rows.base());
+  VARVE_RETURN_IF_ERROR(lake.protected_rows.CheckKnowsDataPath());
+  return CheckNobodyNeedsFiles(lake);
 }
 
 }  // namespace

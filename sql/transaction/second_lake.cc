@@ -13,6 +13,7 @@
 #include "catalog/lineage.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/path_aliases.h"
+#include "lake/files/owner_record.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -29,6 +30,14 @@ absl::StatusOr<bool> IsCopyWithFilesIn(const Catalog& catalog, std::string_view 
   if (directories.is_clone()) return std::ranges::any_of(directories.readable_roots(), is_same);
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   return lineage.inherited_until() != 0 && is_same(directories.data_path());
+}
+
+// Empty if it has no lake; else with a last slash.
+absl::StatusOr<std::string> DataFolderOf(const Catalog& catalog) {
+  const ReadView view = catalog.Current();
+  if (!CheckHasLake(*view.state()).ok()) return "";
+  VARVE_ASSIGN_OR_RETURN(const std::string path, DataPathOfView(view));
+  return path.empty() || path.ends_with('/') ? path : path + "/";
 }
 
 }  // namespace
@@ -51,6 +60,20 @@ absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
         StrCat("the lake of ", data_path, " was imported, cloned or restored into schema ",
                QuoteSqlName(other->schema),
                "; attach it with that METADATA_SCHEMA, or give a new lake its own data path"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckSharesNoDataPath(const Database& database, const Lake& lake) {
+  VARVE_ASSIGN_OR_RETURN(const std::string own, DataFolderOf(*lake.catalog));
+  for (const LakeRef& other : database.lakes()) {
+    if (own.empty() || other->number == lake.number) continue;
+    VARVE_ASSIGN_OR_RETURN(const std::string folder, DataFolderOf(*other->catalog));
+    if (folder.empty() || !FoldersOverlap(own, folder)) continue;
+    return MakeError(
+        sqlstate::kObjectNotInPrerequisiteState,
+        StrCat("another lake of this database, in schema ", QuoteSqlName(other->schema),
+               ", shares the data path ", own, "; its files would be taken for orphans"));
   }
   return absl::OkStatus();
 }

@@ -1,3 +1,5 @@
+// Lakes of one database among the same files.
+//
 // An import or a recovery can move a lake from its metadata schema to public. A client that still
 // names that schema would create an empty lake among the same files, and go on there.
 //
@@ -14,5 +16,9 @@ namespace varve::sql {
 // the database that was imported, cloned or restored, or with that of a clone's original.
 absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
                                  const RowTransaction& rows);
+
+// Errors: 55000 if another lake of the database has its data path in, above or below that of
+// `lake`.
+absl::Status CheckSharesNoDataPath(const Database& database, const Lake& lake);
 
 }  // namespace varve::sql

@@ -236,6 +236,9 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   transaction->take_turn = options_.take_turn;
   if (caller_ != nullptr) transaction->permitted.SetRights(caller_->RightsIn(schema));
   transaction->protected_rows.set_is_duckdb(options_.is_duckdb);
+  transaction->protected_rows.SetNeighborCheck([database = database_, lake = transaction->lake] {
+    return CheckSharesNoDataPath(*database, *lake);
+  });
   transaction->warn = options_.warn;
   transaction->start_time = start_time_;
   if (options_.data_path_reads != nullptr) {

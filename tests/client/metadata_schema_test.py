@@ -18,6 +18,20 @@ from harness import CommandError, Server, eventually, free_port, varve
 ODD = "Odd, lake"
 
 
+class SharedDataPathTest(unittest.TestCase):
+    def test_no_lake_takes_the_files_of_another_for_orphans(self):
+        for folder in "", "inner/":
+            server = self.enterContext(Server())
+            duck = server.new_shell()
+            for name, path in ("a", ""), ("b", folder):
+                duck.sql(f"""ATTACH 'ducklake:postgres:{server.conninfo()}' AS {name} (METADATA_SCHEMA 'of_{name}',
+                    DATA_PATH '{server.data_path()}/{path}'); CREATE TABLE {name}.t AS FROM range(50)""")
+            for name in "ab":
+                self.assertRaisesRegex(CommandError, "another lake of this database", duck.sql,
+                                       f"CALL ducklake_delete_orphaned_files('{name}', cleanup_all => true)")
+            self.assertEqual(len(server.files()), 2)
+
+
 class MetadataSchemaTest(unittest.TestCase):
     def start(self, *schemas, flags=()):
         self.http, self.iceberg = free_port(), free_port()

@@ -145,6 +145,20 @@ class SdkTest(unittest.TestCase):
         varve("checkpoint", "restore", self.server.folder / "saved", f"--to={self.server.catalog('copy')}")
         self.assert_not_deleted("copy", "is a copy")
 
+    def test_a_deletion_spares_a_former_owner(self):
+        self.sdk("connect().table('t').write_polars(rows(range(50)))")
+        self.server.varve("checkpoint", "create", self.server.folder / "saved")
+        varve("checkpoint", "restore", self.server.folder / "saved", f"--to={self.server.catalog('copy')}")
+        self.server.varve("adopt", lake="copy")
+        self.assert_not_deleted("copy", "uses the same files")
+
+    def test_a_deletion_spares_a_former_data_path(self):
+        self.assertRaisesRegex(Exception, "was relocated", self.sdk, f"""
+            import psycopg
+            lake = connect()
+            psycopg.connect(url("lake"), autocommit=True).execute("CALL varve.relocate('{self.server.folder}/new/')")
+            lake.delete()""")
+
     def test_a_deletion_spares_a_moved_table(self):
         self.sdk("""
             lake = connect()
