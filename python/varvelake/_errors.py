@@ -51,7 +51,7 @@ def error_of(exit_code: int, message: str) -> Error:
         return NotFound("the catalog has no lake yet; pass data_path to create one")
     if several := re.match(r"varve: (this database has lakes .*); name one", message):
         return InvalidArgument(f"{several[1]}; pass metadata_schema")
-    if command := re.match(r"varve: (varve .*) has no flag --(format|server);", message):
+    if command := re.match(r"varve: (varve .*) has no flag --(format|metadata-schema|server);", message):
         return InvalidArgument(f"run cannot call this command; use '{command[1]}' in a shell")
     if re.match(r"varve: (permission denied|cannot log in to .*password)", message):
         exit_code = REFUSED

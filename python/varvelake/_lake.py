@@ -28,6 +28,7 @@ PathName = str | os.PathLike[str]
 AnyLake = TypeVar("AnyLake", bound="Lake")
 
 COMMANDS_OF_ALL_SCHEMAS = ("checkpoint", "promote", "user")
+LONGEST_NAME = 63  # in bytes; SQL cuts a longer one
 
 
 class Lake:
@@ -120,8 +121,10 @@ class Lake:
 
     def run(self, command: str, /, *arguments: object, **flags: object) -> Rows:
         """Runs a command that takes --server and --format, and returns its rows. Findings are an Error."""
-        if "format" in flags or "server" in flags:
-            raise InvalidArgument("run chooses the format and the server itself")
+        if own := flags.keys() & {"format", "help", "server"}:
+            raise InvalidArgument(f"run does not take {min(own)}=")
+        if command == "migrate" and not (flags.get("to") or flags.get("dry_run")):
+            raise InvalidArgument("pass to='1.0' or to='1.1'; DuckDB 1.5 cannot read a lake of DuckLake 1.1")
         if command == "relocate":
             arguments = tuple(absolute(str(path)) for path in arguments)
         done = self._call(command, arguments, format="json", **flags)
@@ -152,6 +155,8 @@ class Lake:
 
     def _find_schema(self, may_create: bool) -> None:
         """The server takes the only lake in any schema, while DuckDB would look in public, or create one there."""
+        if len((self._address.metadata_schema or "").encode()) > LONGEST_NAME:
+            raise InvalidArgument(f"metadata_schema has more than {LONGEST_NAME} bytes")
         query = "SELECT schemaname FROM pg_tables WHERE tablename = 'ducklake_snapshot'"
         schemas = [row["schemaname"] for row in self._query(query)]
         if self._address.metadata_schema is None and len(schemas) == 1:
@@ -220,7 +225,12 @@ class Branch(Lake):
         assert self._parent is not None
         database = self._address.parameters["dbname"]
         handles = [one for one in self._parent._children if one._address.parameters["dbname"] == database]
-        if any(one._is_in_transaction() for one in handles):
+        try:
+            is_in_use = any(one._is_in_transaction() for one in handles)
+        except NotFound:
+            raise NotFound(f"branch {self.name!r} was merged, dropped, replaced or updated through another call; "
+                           f"after an update, use lake.merge({self.name!r})") from None
+        if is_in_use:
             raise Refused(f"branch {self.name!r} was not merged: a connection has an uncommitted transaction "
                           "or an unread result; commit it, or close its cursor")
         report = self.merge(self.name, strict=self._strict)

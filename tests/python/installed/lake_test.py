@@ -267,3 +267,17 @@ def test_the_only_lake_is_found_in_any_schema(tmp_path):
         assert other.run("sql", c="SELECT count(*) FROM ducklake_table") == [{"count": 0}]
         with pytest.raises(varvelake.InvalidArgument, match="My lake"):
             varvelake.open(catalog, data)
+
+
+def test_what_would_lock_the_user_out_is_refused(lake):
+    with pytest.raises(varvelake.InvalidArgument, match="DuckDB 1.5"):
+        lake.run("migrate")
+    with pytest.raises(varvelake.InvalidArgument, match="63 bytes"):
+        varvelake.open("lake.varve", "more", metadata_schema="s" * 64)
+
+
+def test_a_block_says_what_became_of_its_branch(lake):
+    with pytest.raises(varvelake.NotFound, match="through another call"), lake.branch("load") as load:
+        insert(load)
+        lake.merge("load")
+    assert count(lake) == 101
