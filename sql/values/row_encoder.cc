@@ -1,10 +1,13 @@
 #include "sql/values/row_encoder.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
+#include <cassert>
 #include <charconv>
 #include <cstring>
 #include <numeric>
+#include <utility>
 
 #include "base/int128.h"
 #include "sql/values/character_value.h"
@@ -13,17 +16,18 @@
 namespace varve::sql {
 namespace {
 
-// Rows written at a time: their bytes stay in the processor's cache while `out` is made larger for
-// them, which fills it with zeros first.
-constexpr size_t kRowsAtOnce = 512;
-
-// Texts are copied in blocks of this size, whatever their length, as far as the heap goes on behind
-// them. That much room is kept behind the last row.
-constexpr size_t kBlock = 32;
+// Their bytes stay in the processor's first cache from one column to the next.
+constexpr size_t kRowsAtOnce = 128;
+constexpr auto kAllPlaces = [] {
+  std::array<uint8_t, kRowsAtOnce> places{};
+  std::iota(places.begin(), places.end(), 0);
+  return places;
+}();
 
 constexpr size_t kLengthBytes = 4;
 constexpr size_t kMaxDigits = 20;
-constexpr uint32_t kNullLength = 0xffff'ffff;
+// The length of NULL is -1. Rows are filled with this first, so that NULLs need not be written.
+constexpr char kNullLengthByte = '\xff';
 
 template <typename T>
 char* Store(char* to, T value) {
@@ -32,29 +36,26 @@ char* Store(char* to, T value) {
       value = __builtin_bswap16(value);
     } else if constexpr (sizeof(T) == 4) {
       value = __builtin_bswap32(value);
-    } else {
+    } else if constexpr (sizeof(T) == 8) {
       value = __builtin_bswap64(value);
+    } else if constexpr (sizeof(T) == 16) {
+      return Store(Store(to, static_cast<uint64_t>(value >> 64)), static_cast<uint64_t>(value));
     }
   }
   std::memcpy(to, &value, sizeof(T));
   return to + sizeof(T);
 }
 
-template <typename T>
-char* StoreField(char* to, T value) {
-  return Store(Store<uint32_t>(to, sizeof(T)), value);
-}
-
-char* StoreBytes(char* to, const char* from, size_t size, const char* heap_end) {
-  to = Store(to, static_cast<uint32_t>(size));
-  if (static_cast<size_t>(heap_end - from) < size + kBlock) {
-    std::memcpy(to, from, size);
-  } else {
-    for (size_t copied = 0; copied < size; copied += kBlock) {
-      std::memcpy(to + copied, from + copied, kBlock);
+// `bounds`: where each row begins, and where the last one ends.
+void WriteRowHeads(RowFrame frame, uint16_t fields, std::span<const size_t> bounds, char* base) {
+  for (size_t row = 0; row + 1 < bounds.size(); ++row) {
+    char* to = base + bounds[row];
+    if (frame != RowFrame::kNone) {  // the length counts itself
+      *to = frame == RowFrame::kDataRow ? 'D' : 'd';
+      to = Store(to + 1, static_cast<uint32_t>(bounds[row + 1] - bounds[row] - 1));
     }
+    Store(to, fields);
   }
-  return to + size;
 }
 
 }  // namespace
@@ -65,7 +66,6 @@ RowEncoder::RowEncoder(std::span<const EncodedColumn> columns, RowFrame frame,
   for (const EncodedColumn& column : columns) {
     columns_.push_back({.column = column, .way = WayOf(column)});
   }
-  views_.resize(columns_.size());
 }
 
 RowEncoder::Way RowEncoder::WayOf(const EncodedColumn& column) {
@@ -101,8 +101,7 @@ RowEncoder::Way RowEncoder::WayOf(const EncodedColumn& column) {
   }
 }
 
-// Of a value whose size does not depend on the batch.
-size_t RowEncoder::MostBytesOf(Way way) {
+size_t RowEncoder::WidthOf(Way way) {
   switch (way) {
     case Way::kBool: return 1;
     case Way::kInt16: return sizeof(int16_t);
@@ -111,137 +110,131 @@ size_t RowEncoder::MostBytesOf(Way way) {
     case Way::kTimestamp:
     case Way::kFloat64: return sizeof(int64_t);
     case Way::kUuid: return sizeof(int128_t);
-    default: return kMaxDigits;
+    default: return 0;
   }
 }
 
-RowEncoder::View RowEncoder::ViewOf(const ColumnVector& values, std::span<const uint32_t> rows,
-                                    Column* column, size_t* most_bytes) const {
-  const size_t count = rows.size();
-  View view{.way = column->way, .nulls = values.nulls().data()};
-  const auto see_bytes = [&](std::string_view heap, const size_t* ends, size_t bytes) {
-    view.ends = ends;
-    view.heap = heap.data();
-    view.heap_end = heap.data() + heap.size();
-    *most_bytes = count * kLengthBytes + bytes;
+void RowEncoder::FindPresent(const ColumnVector& values, std::span<const uint32_t> rows,
+                             Column* column) const {
+  const uint8_t* const nulls = values.nulls().data();
+  if (const uint8_t* const first = nulls + rows.front();
+      rows.data() == consecutive_.data() && std::equal(first + 1, first + rows.size(), first)) {
+    column->present = std::span(kAllPlaces).first(*first == 0 ? rows.size() : 0);
+    return;
+  }
+  column->places.resize(rows.size());
+  uint8_t* end = column->places.data();
+  for (uint8_t place = 0; const uint32_t row : rows) {
+    const bool has_value = nulls[row] == 0;
+    *end = place++;
+    end += has_value ? 1 : 0;
+  }
+  column->present = {column->places.data(), end};
+}
+
+void RowEncoder::FindTexts(const ColumnVector& values, std::span<const uint32_t> rows,
+                           Column* column) const {
+  column->texts.resize(column->present.size());
+  std::string_view* text = column->texts.data();
+  std::string& formatted = column->formatted;
+  if (column->way == Way::kBytes) {
+    for (const uint8_t place : column->present) {
+      *text = values.bytes(rows[place]);
+      __builtin_prefetch(text++->data());
+    }
+  } else if (column->way == Way::kDigits) {
+    formatted.resize(rows.size() * kMaxDigits);
+    for (const uint8_t place : column->present) {
+      char* const digits = &formatted[place * kMaxDigits];
+      *text++ = {digits,
+                 std::to_chars(digits, digits + kMaxDigits, values.int64s()[rows[place]]).ptr};
+    }
+  } else {
+    formatted.clear();
+    std::array<size_t, kRowsAtOnce> ends{};
+    for (const uint8_t place : column->present) {
+      AppendValue(column->column.format, column->column.type, values.at(rows[place]), settings_,
+                  &formatted);
+      ends[place] = formatted.size();
+    }
+    for (size_t begin = 0; const uint8_t place : column->present) {
+      *text++ = {formatted.data() + begin, ends[place] - begin};
+      begin = ends[place];
+    }
+  }
+}
+
+void RowEncoder::WriteFields(const Column& column, const ColumnVector& values, const uint32_t* rows,
+                             char* base, size_t* offsets) {
+  const auto open_field = [base, offsets](uint8_t place, size_t size) {
+    return Store(base + std::exchange(offsets[place], offsets[place] + size),
+                 static_cast<uint32_t>(size));
   };
-  *most_bytes = count * (kLengthBytes + MostBytesOf(column->way));
-  switch (column->way) {
-    case Way::kBool: view.values = values.bools().data(); break;
-    case Way::kFloat64: view.values = values.float64s().data(); break;
-    case Way::kUuid: view.values = values.int128s().data(); break;
-    case Way::kBytes: {
-      const size_t* const ends = values.ends().data();
-      const auto start_of = [ends](uint32_t row) { return row == 0 ? 0 : ends[row - 1]; };
-      size_t bytes = 0;
-      if (rows.data() == consecutive_.data()) {
-        bytes = ends[rows.back()] - start_of(rows.front());
-      } else if (values.heap_size() > 0) {
-        for (const uint32_t row : rows) {
-          __builtin_prefetch(values.heap().data() + start_of(row));
-          bytes += ends[row] - start_of(row);
-        }
-      }
-      see_bytes(values.heap(), ends, bytes);
-      break;
+  const auto write = [&column, rows, open_field](auto from, auto to_wire) {
+    for (const uint8_t place : column.present) {
+      const auto value = to_wire(from[rows[place]]);
+      Store(open_field(place, sizeof(value)), value);
     }
-    case Way::kFormat: {
-      column->formatted.clear();
-      column->ends.clear();
-      for (const uint32_t row : rows) {
-        if (!values.is_null(row)) {
-          AppendValue(column->column.format, column->column.type, values.at(row), settings_,
-                      &column->formatted);
-        }
-        column->ends.push_back(column->formatted.size());
-      }
-      see_bytes(column->formatted, column->ends.data(), column->formatted.size());
-      break;
-    }
-    default: view.values = values.int64s().data(); break;
-  }
-  return view;
-}
-
-// In line with the loop over rows: a call for each field would cost as much as writing it.
-[[gnu::always_inline]] inline char* RowEncoder::AppendField(const View* view, size_t row,
-                                                            size_t place, char* to) {
-  if (view->nulls[row] != 0) {
-    return Store(to, kNullLength);
-  }
-  const auto int64 = [&] { return static_cast<const int64_t*>(view->values)[row]; };
-  switch (view->way) {
+  };
+  switch (column.way) {
     case Way::kBool:
-      to = Store<uint32_t>(to, 1);
-      *to = static_cast<const uint8_t*>(view->values)[row] != 0 ? 1 : 0;
-      return to + 1;
-    case Way::kInt16: return StoreField(to, static_cast<uint16_t>(int64()));
-    case Way::kInt32: return StoreField(to, static_cast<uint32_t>(int64()));
-    case Way::kInt64: return StoreField(to, static_cast<uint64_t>(int64()));
-    case Way::kTimestamp: return StoreField(to, static_cast<uint64_t>(MicrosToWire(int64())));
+      return write(values.bools(), [](uint8_t value) { return static_cast<uint8_t>(value != 0); });
+    case Way::kInt16:
+      return write(values.int64s(), [](int64_t value) { return static_cast<uint16_t>(value); });
+    case Way::kInt32:
+      return write(values.int64s(), [](int64_t value) { return static_cast<uint32_t>(value); });
+    case Way::kInt64:
+      return write(values.int64s(), [](int64_t value) { return static_cast<uint64_t>(value); });
+    case Way::kTimestamp:
+      return write(values.int64s(),
+                   [](int64_t value) { return static_cast<uint64_t>(MicrosToWire(value)); });
     case Way::kFloat64:
-      return StoreField(to, std::bit_cast<uint64_t>(static_cast<const double*>(view->values)[row]));
-    case Way::kUuid: {
-      const uint128_t bits =
-          static_cast<uint128_t>(static_cast<const int128_t*>(view->values)[row]) ^ kInt128SignBit;
-      to = Store<uint32_t>(to, 16);
-      to = Store(to, static_cast<uint64_t>(bits >> 64));
-      return Store(to, static_cast<uint64_t>(bits));
-    }
-    case Way::kDigits: {
-      char* const digits = to + kLengthBytes;
-      char* const end = std::to_chars(digits, digits + kMaxDigits, int64()).ptr;
-      Store(to, static_cast<uint32_t>(end - digits));
-      return end;
-    }
-    case Way::kFormat: row = place; [[fallthrough]];
-    case Way::kBytes: {
-      const size_t begin = row == 0 ? 0 : view->ends[row - 1];
-      return StoreBytes(to, view->heap + begin, view->ends[row] - begin, view->heap_end);
-    }
+      return write(values.float64s(), [](double value) { return std::bit_cast<uint64_t>(value); });
+    case Way::kUuid:
+      return write(values.int128s(),
+                   [](int128_t value) { return static_cast<uint128_t>(value) ^ kInt128SignBit; });
+    case Way::kDigits:
+    case Way::kBytes:
+    case Way::kFormat:
+      for (const std::string_view* next = column.texts.data();
+           const uint8_t place : column.present) {
+        const std::string_view text = *next++;
+        text.copy(open_field(place, text.size()), text.size());
+      }
   }
-  return to;
 }
 
 void RowEncoder::AppendRows(const ColumnBatch& batch, std::span<const uint32_t> rows,
                             std::string* out, std::vector<size_t>* ends) {
-  const size_t count = rows.size();
-  const size_t frame_bytes = frame_ == RowFrame::kNone ? 0 : 1 + kLengthBytes;
-  size_t most_bytes = count * (frame_bytes + sizeof(uint16_t)) + kBlock;
+  assert(!rows.empty() && rows.size() <= kRowsAtOnce);
+  const size_t head_bytes = (frame_ == RowFrame::kNone ? 0 : 1 + kLengthBytes) + sizeof(uint16_t);
+  size_t common_bytes = head_bytes + columns_.size() * kLengthBytes;
+  std::array<size_t, kRowsAtOnce> own_bytes{};
   for (size_t i = 0; i < columns_.size(); ++i) {
-    size_t column_bytes = 0;
-    views_[i] = ViewOf(batch.source_column(i), rows, &columns_[i], &column_bytes);
-    most_bytes += column_bytes;
-  }
-  const size_t old_size = out->size();
-  out->resize(old_size + most_bytes);
-  char* const base = out->data();
-  char* to = base + old_size;
-  const auto num_columns = static_cast<uint16_t>(columns_.size());
-  const size_t old_ends = ends == nullptr ? 0 : ends->size();
-  if (ends != nullptr) {
-    ends->resize(old_ends + count);
-  }
-  // Bytes are written that might be these members, for all the compiler knows.
-  View* const views = views_.data();
-  const size_t num_views = views_.size();
-  const RowFrame frame = frame_;
-  for (size_t row = 0; row < count; ++row) {
-    char* const begin = to;
-    const size_t source = rows[row];
-    to = Store(to + frame_bytes, num_columns);
-    for (size_t i = 0; i < num_views; ++i) {
-      to = AppendField(&views[i], source, row, to);
-    }
-    if (frame_bytes != 0) {  // the length counts itself
-      *begin = frame == RowFrame::kDataRow ? 'D' : 'd';
-      Store(begin + 1, static_cast<uint32_t>(to - begin - 1));
-    }
-    if (ends != nullptr) {
-      (*ends)[old_ends + row] = static_cast<size_t>(to - base);
+    Column& column = columns_[i];
+    FindPresent(batch.source_column(i), rows, &column);
+    const size_t width = WidthOf(column.way);
+    if (width == 0) {
+      FindTexts(batch.source_column(i), rows, &column);
+      for (auto text = column.texts.begin(); const uint8_t place : column.present)
+        own_bytes[place] += text++->size();
+    } else if (column.present.size() == rows.size()) {
+      common_bytes += width;
+    } else {
+      for (const uint8_t place : column.present) own_bytes[place] += width;
     }
   }
-  out->resize(static_cast<size_t>(to - base));
+  std::array<size_t, kRowsAtOnce + 1> offsets{out->size()};
+  for (size_t i = 0; i < rows.size(); ++i)
+    offsets[i + 1] = offsets[i] + common_bytes + own_bytes[i];
+  if (ends != nullptr) ends->insert(ends->end(), &offsets[1], &offsets[1] + rows.size());
+  out->resize(offsets[rows.size()], kNullLengthByte);
+  WriteRowHeads(frame_, static_cast<uint16_t>(columns_.size()),
+                std::span(offsets).first(rows.size() + 1), out->data());
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    WriteFields(columns_[i], batch.source_column(i), rows.data(),
+                out->data() + head_bytes + i * kLengthBytes, offsets.data());
+  }
 }
 
 void RowEncoder::Append(const ColumnBatch& batch, std::string* out, std::vector<size_t>* ends) {

@@ -1,9 +1,9 @@
 // Rows of batches as a client gets them: the fields of each row one after the other, each behind
 // its length. The hot path of every large result.
 //
-// What a column asks for is settled once, for the list of columns. Values whose bytes are close to
-// those of the batch are written straight into the rows; others are formatted a few hundred rows at
-// a time and copied like texts.
+// A block of rows is measured and then written, both a column at a time. Values whose bytes are
+// close to those of the batch go straight into the rows; others are formatted first and copied like
+// texts.
 //
 // Thread-safety: none. Ownership: the encoder owns its scratch memory; batches are only read.
 #pragma once
@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/column_batch.h"
@@ -59,33 +60,31 @@ class RowEncoder {
   struct Column {
     EncodedColumn column;
     Way way = Way::kFormat;
-    // kFormat: the values of the rows at hand, and where each ends.
+    // Of the rows at hand: the places of those with a value, and for a way without a fixed width,
+    // their bytes.
+    std::span<const uint8_t> present;
+    std::vector<std::string_view> texts;
+    // What those two may point into.
+    std::vector<uint8_t> places;
     std::string formatted;
-    std::vector<size_t> ends;
-  };
-  // Where the values of a column lie, for the rows at hand.
-  struct View {
-    Way way = Way::kFormat;
-    const uint8_t* nulls = nullptr;
-    const void* values = nullptr;
-    const size_t* ends = nullptr;  // of bytes; with kFormat, by place among the rows at hand
-    const char* heap = nullptr;
-    const char* heap_end = nullptr;
   };
 
   static Way WayOf(const EncodedColumn& column);
-  static size_t MostBytesOf(Way way);
-  // Also says how many bytes the column's fields can take at most.
-  View ViewOf(const ColumnVector& values, std::span<const uint32_t> rows, Column* column,
-              size_t* most_bytes) const;
-  static char* AppendField(const View* view, size_t row, size_t place, char* to);
+  // 0: it depends on the value.
+  static size_t WidthOf(Way way);
+  void FindPresent(const ColumnVector& values, std::span<const uint32_t> rows,
+                   Column* column) const;
+  void FindTexts(const ColumnVector& values, std::span<const uint32_t> rows, Column* column) const;
+  // Writes the field of each present row at `base` plus its offset, and adds the size of its value
+  // to that.
+  static void WriteFields(const Column& column, const ColumnVector& values, const uint32_t* rows,
+                          char* base, size_t* offsets);
   void AppendRows(const ColumnBatch& batch, std::span<const uint32_t> rows, std::string* out,
                   std::vector<size_t>* ends);
 
   RowFrame frame_;
   FormatSettings settings_;
   std::vector<Column> columns_;
-  std::vector<View> views_;
   std::vector<uint32_t> consecutive_;  // the rows at hand, if the batch has no selection
 };
 

@@ -62,7 +62,7 @@ TEST(RowEncoderTest, BatchesAreEncodedAsSingleValuesAre) {
                                    kTimestampOid, kTimestampTzOid, kUuidOid,   kByteaOid,
                                    kIntervalOid,  kNumericOid,     kVarcharOid};
   RandomValues random(TestSeed());
-  for (int round = 0; round < 60; ++round) {
+  for (int round = 0; round < 200; ++round) {
     std::vector<EncodedColumn> columns(random.Below(6));
     std::vector<PhysicalType> physical;
     for (EncodedColumn& column : columns) {
@@ -75,8 +75,10 @@ TEST(RowEncoderTest, BatchesAreEncodedAsSingleValuesAre) {
     size_t rows = random.Below(random.OneIn(4) ? 2000 : 20);
     for (size_t row = 0; row < rows; ++row) {
       for (size_t i = 0; i < columns.size(); ++i) {
-        batch.mutable_column(i).Append(random.OneIn(5) ? Datum::Null()
-                                                       : ValueOf(columns[i].type.oid, &random));
+        // Runs without a NULL, with some and with nothing else.
+        const bool is_null = random.Below(2) < (round + i + row / 300) % 3;
+        batch.mutable_column(i).Append(is_null ? Datum::Null()
+                                               : ValueOf(columns[i].type.oid, &random));
       }
     }
     batch.SetNumRows(rows);
