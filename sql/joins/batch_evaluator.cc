@@ -171,7 +171,7 @@ void AppendRows(const ColumnVector& column, std::span<const uint32_t> rows, Colu
 
 PartnerSearch::PartnerSearch(const JoinSource& source, const SourceRows& rows,
                              std::vector<SelectedValues> keys)
-    : keys_(std::move(keys)), index_(rows.index) {
+    : keys_(std::move(keys)), index_(rows.index), hashes_(index_.hashes()) {
   assert(keys_.size() == source.keys.size());
   for (const JoinKey& key : source.keys) columns_.push_back(&rows.column(key.column));
 }
@@ -188,12 +188,12 @@ void PartnerSearch::FindFirst(std::span<uint32_t> partners) {
     return;
   }
   const SelectedValues& keys = keys_.front();
-  auto index = index_;  // in registers
+  auto hashes = hashes_;  // in registers
   for (size_t i = 0; i < partners.size(); ++i) {
     if (keys.is_null(i)) continue;
-    const uint64_t hash = HashWithKey(0, keys.int64_at(i));
-    const auto found = index.From(hash, &SourceRows::Entry::first);
-    if (!found.empty() && found.front().first == hash) partners[i] = found.front().second;
+    const int64_t hash = HashWithKey(0, keys.int64_at(i));
+    const std::span<const int64_t> found = hashes.From(hash);
+    if (!found.empty() && found.front() == hash) partners[i] = index_.RowOf(found.data());
   }
 }
 

@@ -58,12 +58,13 @@ class PartnerSearch {
   // Calls `visit` for the partners of the i-th keys, until that returns false.
   template <typename Visit>
   void ForEach(size_t i, const Visit& visit) {
-    uint64_t hash = 0;
+    int64_t hash = 0;
     for (const SelectedValues& key : keys_) {
       if (key.is_null(i)) return;
       hash = HashWithKey(hash, key.int64_at(i));
     }
-    for (const auto& [found, row] : index_.From(hash, &SourceRows::Entry::first)) {
+    for (const int64_t& found : hashes_.From(hash)) {
+      const uint32_t row = index_.RowOf(&found);
       if (found != hash || ((keys_.size() == 1 || HasKeys(row, i)) && !visit(row))) return;
     }
   }
@@ -76,7 +77,8 @@ class PartnerSearch {
 
   std::vector<SelectedValues> keys_;
   std::vector<const ColumnVector*> columns_;  // the source's, by key
-  SortedSearch<SourceRows::Entry> index_;
+  const KeyIndex& index_;
+  SortedSearch<int64_t> hashes_;
 };
 
 class BatchEvaluator {

@@ -1,9 +1,10 @@
 #include "sql/joins/join_result.h"
 
 #include <algorithm>
-#include <array>
 #include <cassert>
 #include <utility>
+
+#include "sql/joins/radix_sort.h"
 
 namespace varve::sql {
 namespace {
@@ -14,55 +15,6 @@ constexpr size_t kMostSharedRows = 8192;
 // Sorted rows are gathered from all parts at once, and a visit to a part has its own cost.
 constexpr size_t kGatheredRowsPerPart = 256;
 constexpr size_t kMostGatheredRows = 16'384;
-
-constexpr int kHalfBits = 32;
-constexpr int kDigitBits = 11;
-constexpr uint64_t kDigitMask = (1 << kDigitBits) - 1;
-
-// A stable counting sort by the lowest digit of `key_of`.
-template <typename T, typename KeyOf>
-void SortByDigit(const std::vector<T>& entries, const KeyOf& key_of, T* sorted) {
-  std::array<uint32_t, kDigitMask + 1> places{};
-  for (const T entry : entries) ++places[key_of(entry) & kDigitMask];
-  uint32_t next = 0;
-  for (uint32_t& place : places) next += std::exchange(place, next);
-  for (const T entry : entries) sorted[places[key_of(entry) & kDigitMask]++] = entry;
-}
-
-// A stable radix sort by the upper half, which leaves out the digits in which all agree.
-void SortByUpperHalf(uint32_t varying, std::vector<uint64_t>* entries) {
-  std::vector<uint64_t> sorted(entries->size());
-  for (int shift = kHalfBits; varying != 0; shift += kDigitBits, varying >>= kDigitBits) {
-    if ((varying & kDigitMask) == 0) continue;
-    SortByDigit(
-        *entries, [shift](uint64_t entry) { return entry >> shift; }, sorted.data());
-    entries->swap(sorted);
-  }
-}
-
-// Each row moves with half of its key, since looking that up in each pass would miss the cache.
-void SortByIntegers(std::span<const int64_t> keys, bool descending, std::span<uint32_t> rows) {
-  const uint64_t flipped = descending ? INT64_MAX : uint64_t{1} << 63;
-  const auto rank_of = [=](uint32_t row) { return static_cast<uint64_t>(keys[row]) ^ flipped; };
-  if (std::ranges::is_sorted(rows, {}, rank_of)) return;
-  uint64_t least = UINT64_MAX;
-  for (const uint32_t row : rows) least = std::min(least, rank_of(row));
-  const auto key_of = [=](uint32_t row) { return rank_of(row) - least; };
-  uint64_t varying = 0;
-  for (const uint32_t row : rows) varying |= key_of(row);
-  if (varying <= kDigitMask)
-    return SortByDigit(Selection(rows.begin(), rows.end()), key_of, rows.data());
-  std::vector<uint64_t> entries(rows.size());
-  for (const int shift : {0, kHalfBits}) {
-    const auto varying_half = static_cast<uint32_t>(varying >> shift);
-    if (varying_half == 0) continue;
-    std::ranges::transform(rows, entries.begin(),
-                           [&](uint32_t row) { return key_of(row) >> shift << kHalfBits | row; });
-    SortByUpperHalf(varying_half, &entries);
-    std::ranges::transform(entries, rows.begin(),
-                           [](uint64_t entry) { return static_cast<uint32_t>(entry); });
-  }
-}
 
 bool AreAllSame(std::span<const uint8_t> marks) {
   return std::equal(marks.begin() + 1, marks.end(), marks.begin());
@@ -106,6 +58,9 @@ void JoinResult::Add(ResultPart part) {
     const auto reads = [source](const JoinExpression& output) { return output.Reads(source); };
     if (std::ranges::none_of(plan_.outputs, reads)) part.joined.rows[source] = Selection();
   }
+  part.has_whole_batch = !part.joined.rows.empty() && part.joined.size <= kMostSharedRows &&
+                         SelectsAll(part.joined.rows.front(), part.first_source.num_rows());
+  if (part.has_whole_batch) part.joined.rows.front() = Selection();
   parts_.push_back(std::move(part));
 }
 
@@ -128,11 +83,8 @@ bool JoinResult::Next(ColumnBatch* batch) {
 
 void JoinResult::TakeFirstPart(ColumnBatch* batch) {
   const ResultPart& part = parts_.front();
-  const bool has_whole_batch = next_ == 0 && part.joined.size <= kMostSharedRows &&
-                               !part.joined.rows.empty() &&
-                               SelectsAll(part.joined.rows.front(), part.first_source.num_rows());
   const size_t count =
-      std::min(has_whole_batch ? kMostSharedRows : kMostCopiedRows, part.joined.size - next_);
+      part.has_whole_batch ? part.joined.size : std::min(kMostCopiedRows, part.joined.size - next_);
   const bool is_whole = count == part.joined.size;
   for (size_t i = 0; i < types_.size(); ++i) {
     if (part.computed[i] != nullptr) {
@@ -143,7 +95,7 @@ void JoinResult::TakeFirstPart(ColumnBatch* batch) {
     const auto [source, column] = plan_.outputs[i].column;
     const size_t slot = sources_[source].slot_of[column];
     const ColumnBatch& from = source == 0 ? part.first_source : sources_[source].batch;
-    if (source != 0 || !has_whole_batch) {
+    if (source != 0 || !part.has_whole_batch) {
       AppendRows(from.column(slot), std::span(part.joined.rows[source]).subspan(next_, count),
                  &batch->mutable_column(i));
     } else if (from.shared_column(slot) != nullptr) {
@@ -169,7 +121,8 @@ void JoinResult::CopyRows(ResultPart* part, std::span<const uint32_t> rows) {
     const bool is_own = part->computed[i] != nullptr || plan_.outputs[i].column.source == 0;
     part->shapes.push_back(is_own ? ShapeOf(ColumnOf(*part, i)) : ColumnShape::kAny);
   }
-  const JoinedBatch joined = part->joined.Select(rows);
+  JoinedBatch joined = part->joined.Select(rows);
+  if (part->has_whole_batch) joined.rows.front().assign(rows.begin(), rows.end());
   const Selection first_rows(rows.size(), 0);
   for (size_t i = 0; i < types_.size(); ++i) {
     const ColumnVector& from = ColumnOf(*part, i);

@@ -28,6 +28,8 @@ struct ResultPart {
   JoinedBatch joined;
   std::vector<std::shared_ptr<ColumnVector>> computed;  // by output; null for a stored column
   std::vector<ColumnShape> shapes;                      // by output, once it is gathered
+  // Set by JoinResult, which then drops the row numbers of the first source: they are 0, 1, …
+  bool has_whole_batch = false;
 };
 
 class JoinResult {

@@ -43,28 +43,9 @@ void SourceRows::SetColumns(std::span<const size_t> columns) {
 }
 
 void SourceRows::BuildIndex(std::span<const JoinKey> keys) {
-  index.clear();
-  if (keys.empty()) return;
-  const std::span<const int64_t> first = column(keys.front().column).int64s();
-  const std::span<const uint8_t> nulls = column(keys.front().column).nulls();
-  index.resize(first.size());
-  auto next = index.begin();
-  for (uint32_t row = 0; row < first.size(); ++row) {
-    if (nulls[row] == 0) *next++ = {HashWithKey(0, first[row]), row};
-  }
-  index.erase(next, index.end());
-  for (const JoinKey& key : keys.subspan(1)) {
-    const ColumnVector& values = column(key.column);
-    std::erase_if(index, [&](const Entry& entry) { return values.is_null(entry.second); });
-    for (auto& [hash, row] : index) hash = HashWithKey(hash, values.int64s()[row]);
-  }
-  if (!std::ranges::is_sorted(index, {}, &Entry::first)) std::ranges::sort(index);
-  size_t most = 0;
-  for (size_t i = 0, equal = 0; i < index.size(); ++i) {
-    equal = i > 0 && index[i].first == index[i - 1].first ? equal + 1 : 1;
-    most = std::max(most, equal);
-  }
-  most_partners = most;
+  std::vector<const ColumnVector*> columns;
+  for (const JoinKey& key : keys) columns.push_back(&column(key.column));
+  index = keys.empty() ? KeyIndex() : KeyIndex(columns);
 }
 
 absl::Status LeaveToGeneralEngine(std::string_view reason) {
@@ -287,8 +268,8 @@ std::optional<bool> JoinEvaluator::Test(const JoinExpression& condition) {
 }
 
 std::optional<bool> JoinEvaluator::TestMember(size_t source) const {
-  for (const auto& [hash, row] : CandidatesOf(source)) {
-    if (HasKeys(source, row)) return true;
+  for (const int64_t& hash : CandidatesOf(source)) {
+    if (HasKeys(source, sources_[source].index.RowOf(&hash))) return true;
   }
   const bool is_null = ColumnValue(plan_.sources[source].keys.front().outer).is_null();
   return OutcomeOfNonMember(source, is_null) == outcome::kNull ? std::nullopt
@@ -331,17 +312,16 @@ std::vector<const JoinExpression*> JoinEvaluator::SortedListOf(
   return list;
 }
 
-std::span<const SourceRows::Entry> JoinEvaluator::CandidatesOf(size_t source) const {
-  uint64_t hash = 0;
+std::span<const int64_t> JoinEvaluator::CandidatesOf(size_t source) const {
+  int64_t hash = 0;
   for (const JoinKey& key : plan_.sources[source].keys) {
     const Datum value = ColumnValue(key.outer);
     if (value.is_null()) return {};
     hash = HashWithKey(hash, value.int64_value());
   }
-  const std::vector<SourceRows::Entry>& index = sources_[source].index;
-  const auto first = std::lower_bound(index.begin(), index.end(), SourceRows::Entry(hash, 0));
-  return {first, std::find_if(first, index.end(),
-                              [&](const SourceRows::Entry& entry) { return entry.first != hash; })};
+  const std::span<const int64_t> hashes = sources_[source].index.hashes();
+  const auto [first, end] = std::equal_range(hashes.begin(), hashes.end(), hash);
+  return {first, end};
 }
 
 bool JoinEvaluator::HasKeys(size_t source, uint32_t row) const {

@@ -18,16 +18,12 @@
 #include "base/row.h"
 #include "lake/pruning/statistics_condition.h"
 #include "sql/joins/join_plan.h"
+#include "sql/joins/key_index.h"
 
 namespace varve::sql {
 
 // In place of a row of a source: the NULLs of a left join without a partner.
 inline constexpr uint32_t kNoPartner = std::numeric_limits<uint32_t>::max();
-
-// A single key is its own hash, so rows in key order need no sorting.
-inline uint64_t HashWithKey(uint64_t hash, int64_t key) {
-  return hash * 0x9e37'79b9'7f4a'7c15 + static_cast<uint64_t>(key);
-}
 
 // About what it takes in memory.
 inline size_t BytesOfColumn(const ColumnVector& values) {
@@ -41,12 +37,9 @@ inline size_t BytesOfRows(const ColumnBatch& batch) {
 }
 
 struct SourceRows {
-  using Entry = std::pair<uint64_t, uint32_t>;  // the hash of a row's keys, and the row
-
   ColumnBatch batch;
   std::vector<size_t> slot_of;  // by column of the table: its place in the batch, if it was read
-  std::vector<Entry> index;     // sorted; without rows that have a NULL key
-  size_t most_partners = 0;     // entries with one hash
+  KeyIndex index;               // valid while the batch is unchanged
   std::vector<Row> aggregates;  // of a source with any: by row, and last those of no rows
 
   const ColumnVector& column(size_t of_table) const { return batch.column(slot_of[of_table]); }
@@ -124,7 +117,7 @@ class JoinEvaluator {
  private:
   // Entries of the source's index that may have the keys of the current rows, and whether one of
   // these has.
-  std::span<const SourceRows::Entry> CandidatesOf(size_t source) const;
+  std::span<const int64_t> CandidatesOf(size_t source) const;
   bool HasKeys(size_t source, uint32_t row) const;
   Datum ColumnValue(JoinColumn place) const {
     return sources_[place.source].at(place.column, current_[place.source]);

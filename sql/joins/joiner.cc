@@ -104,7 +104,7 @@ class Joiner : public BatchReader {
         [&](const JoinExpression& value) { may_raise |= MayRaise(value); });
     double fan_out = 1;
     for (const SourceRows& rows : sources_)
-      fan_out *= std::max(static_cast<double>(rows.most_partners), 1.0);
+      fan_out *= std::max(static_cast<double>(rows.index.most_partners()), 1.0);
     return !may_raise && fan_out <= kMostStreamedFanOut && !plan_.is_distinct &&
            plan_.order.empty() && plan_.aggregates.empty();
   }
@@ -172,7 +172,7 @@ class Joiner : public BatchReader {
   absl::Status Add(JoinedBatch joined) {
     for (size_t source = 1; source < sources_.size(); ++source) {
       if (plan_.sources[source].role == JoinSource::Role::kMember) continue;
-      if (sources_[source].most_partners <= 1 && plan_.sources[source].on.empty()) {
+      if (sources_[source].index.most_partners() <= 1 && plan_.sources[source].on.empty()) {
         LookUp(source, &joined);
       } else {
         VARVE_RETURN_IF_ERROR(Extend(source, &joined));

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <functional>
 #include <span>
 
 namespace varve::sql {
@@ -14,10 +13,9 @@ class SortedSearch {
  public:
   explicit SortedSearch(std::span<const T> sorted) : sorted_(sorted), at_(sorted.begin()) {}
 
-  // The elements whose key is not less than `value`.
-  template <typename KeyOf = std::identity>
-  [[gnu::always_inline]] std::span<const T> From(const auto& value, KeyOf key_of = {}) {
-    const auto is_less = [=](const T& element) { return std::invoke(key_of, element) < value; };
+  // The elements that are not less than `value`.
+  [[gnu::always_inline]] std::span<const T> From(const T& value) {
+    const auto is_less = [=](const T& element) { return element < value; };
     if (at_ != sorted_.begin() && !is_less(at_[-1])) {
       at_ = std::partition_point(sorted_.begin(), at_, is_less);
     } else if (at_ != sorted_.end() && is_less(*at_) && ++at_ != sorted_.end() && is_less(*at_)) {

@@ -394,7 +394,8 @@ class SourceLoader {
       }
     }
     rows_[number].BuildIndex(source.keys);
-    if (!source.preference.empty() && (source.keys.empty() || rows_[number].most_partners > 1)) {
+    if (!source.preference.empty() &&
+        (source.keys.empty() || rows_[number].index.most_partners() > 1)) {
       SortRowsBy(source.preference, &rows_[number]);
       rows_[number].BuildIndex(source.keys);
     }
@@ -439,7 +440,7 @@ class SourceLoader {
         for (size_t i = 0; i < types.size(); ++i) pending += BytesOfColumn(batch.source_column(i));
       }
       AppendBatches(batches, &all);
-      const size_t bytes = BytesOfRows(all) + all.num_rows() * sizeof(SourceRows::Entry);
+      const size_t bytes = BytesOfRows(all) + all.num_rows() * KeyIndex::kMostBytesPerRow;
       VARVE_RETURN_IF_ERROR(run_.Hold(bytes - std::exchange(held, bytes)));
     }
     return absl::OkStatus();

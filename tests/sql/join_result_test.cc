@@ -14,8 +14,8 @@ namespace varve::sql {
 namespace {
 
 TEST(SortByKey, OrdersIntegersAsAStableSortDoes) {
-  for (const uint64_t varying :
-       {0x3UL, 0x7ffUL, 0xfffUL, 0xff00'0000UL, 0x3'8000'0001UL, 0xf0UL << 56, UINT64_MAX}) {
+  for (const uint64_t varying : {0x3UL, 0x7ffUL, 0xfffUL, 0x3f'ffffUL, 0x40'0000UL, 0xff00'0000UL,
+                                 0x3'8000'0001UL, 0xf0UL << 56, UINT64_MAX}) {
     std::mt19937_64 random(varying);
     ColumnVector keys(PhysicalType::kInt64);
     for (int i = 0; i < 5'000; ++i)
