@@ -29,6 +29,15 @@ absl::Status Translator::NoOperator(std::string_view op, const Expression* left,
 
 // --- Comparing -----------------------------------------------------------------------------------
 
+namespace {
+
+// Whether texts of two different types are compared as character(n), and not as text.
+bool ComparesPadded(Oid a, Oid b) {
+  return (a == kBpcharOid && b == kVarcharOid) || (a == kVarcharOid && b == kBpcharOid);
+}
+
+}  // namespace
+
 absl::StatusOr<Expression> Translator::Compare(std::string_view op, Expression left,
                                                Expression right, int32_t location) {
   if (left.is_unknown() && right.is_unknown()) {
@@ -73,8 +82,7 @@ absl::StatusOr<Expression> Translator::Compare(std::string_view op, Expression l
   if (IsTextType(a) && IsTextType(b)) {
     // Blanks behind a character(n) do not count.
     const auto compared = [](const Expression& text, Oid other) {
-      const bool is_padded =
-          text.type.oid == kBpcharOid || (other == kBpcharOid && text.type.oid == kVarcharOid);
+      const bool is_padded = text.type.oid == kBpcharOid || ComparesPadded(text.type.oid, other);
       return is_padded ? StrCat("rtrim(", text.sql, ", ' ')") : text.sql;
     };
     return answer(compared(left, b), compared(right, a));
@@ -100,12 +108,11 @@ absl::Status Translator::UnifyToCompare(std::vector<Expression>* operands) {
   assert(operands->size() >= 2);
   const Oid a = operands->front().type.oid;
   const Oid b = operands->back().type.oid;
-  const auto has = [&](Oid type) { return a == type || b == type; };
   Oid type = kNoType;
   if (a != b && IsNumberType(a) && IsNumberType(b)) {
     type = HigherNumber(operands->front(), operands->back());
   } else if (a != b && IsTextType(a) && IsTextType(b)) {
-    type = has(kBpcharOid) && has(kVarcharOid) ? kBpcharOid : kTextOid;
+    type = ComparesPadded(a, b) ? kBpcharOid : kTextOid;
   }
   for (Expression& operand : *operands) {
     if (type == kNoType) break;
