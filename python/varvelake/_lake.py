@@ -98,10 +98,12 @@ class Lake:
 
     def ref(self, name: str) -> Lake:
         """An existing branch or tag. Leaving its `with` block merges nothing."""
-        for kind in "branch", "tag":
-            for ref in self.run(kind, "list"):
-                if ref["name"] == name:
-                    return Lake(self._address.of_ref(name, ref["id"]), parent=self)
+        try:
+            ids = {ref["name"]: ref["id"] for ref in self._query("SELECT name, id FROM varve.refs")}
+        except Refused as refusal:
+            raise Refused(f"{refusal}; without that, connect to HOST:PORT/LAKE@{name}") from None
+        if name in ids:
+            return Lake(self._address.of_ref(name, ids[name]), parent=self)
         raise NotFound(f"there is no branch or tag {name!r}")
 
     def merge(self, name: str, *, strict: bool = True) -> Rows:

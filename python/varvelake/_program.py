@@ -36,10 +36,15 @@ def flags_of(options: Mapping[str, object]) -> list[str]:
 
 def run(command: str, arguments: Sequence[object], options: Mapping[str, object],
         password: str | None = None) -> subprocess.CompletedProcess[str]:
-    """Raises the command's error, unless it has only reported findings."""
+    """Raises the command's error, unless it has only reported findings. `password` is that of the caller."""
+    options = dict(options)
+    # Other users can read a command line.
+    answer = text_of(options.pop("password")) if command == "user" and "password" in options else None
+    if answer is not None and ("\n" in answer or tuple(arguments[:1]) not in (("add",), ("passwd",))):
+        raise InvalidArgument("password= is for user add and user passwd, and takes one line")
     environment = dict(os.environ) | ({} if password is None else {"PGPASSWORD": password})
     done = subprocess.run([str(PROGRAM), command, *flags_of(options), "--", *map(text_of, arguments)],
-                          env=environment, stdin=subprocess.DEVNULL, capture_output=True,
+                          env=environment, input=answer or "", capture_output=True,
                           encoding="utf-8", errors="surrogateescape")
     if done.returncode not in (0, FINDINGS):
         raise error_of(done.returncode, done.stderr)

@@ -203,10 +203,12 @@ def test_names_and_paths_stay_text(tmp_path):
 def test_a_server_with_passwords(lake, tmp_path):
     lake.run("sql", c="CREATE USER bo PASSWORD 'pw'")
     lake.run("sql", c="GRANT SELECT ON t TO bo")
-    lake.close()
     password = ODD.replace("é", "\\")
-    subprocess.run(["varve", "user", "add", "ana", "--role=writer", "--catalog=lake.varve"], input=password, text=True,
-                   check=True)
+    lake.run("user", "add", "ana", role="writer", password=password)
+    for action, refused in ("passwd", "two\nlines"), ("drop", "unused"):
+        with pytest.raises(varvelake.InvalidArgument, match="password="):
+            lake.run("user", action, "ana", password=refused)
+    lake.close()
     with subprocess.Popen(["varve", "serve", "--catalog=lake.varve", "--listen=127.0.0.1:0"], stdout=subprocess.PIPE,
                           text=True) as server:
         try:
@@ -227,6 +229,8 @@ def test_a_server_with_passwords(lake, tmp_path):
             assert "Refused" in report and "sekret" not in report
             with varvelake.connect(f"postgresql://bo:pw@{address}") as limited:
                 assert count(limited) == 101
+                with pytest.raises(varvelake.Refused, match="LAKE@load"):
+                    limited.ref("load")
             with pytest.raises(varvelake.Unavailable, match="varvelake.connect"):
                 varvelake.open("lake.varve")
         finally:
