@@ -153,6 +153,14 @@ size_t CountPredecessors(const Catalog& catalog, const FoundRecords& found) {
   });
 }
 
+// An adoption declares that the copies until then need no files. Null: there is no later one.
+const OwnerRecord* FindCopySinceAdoption(const FoundRecords& found) {
+  const auto copy = std::ranges::find_if(found.copies, [&](const OwnerRecord& one) {
+    return !found.own.has_value() || !found.own->adopted || one.time > found.own->time;
+  });
+  return copy == found.copies.end() ? nullptr : &*copy;
+}
+
 absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const ReadView& view,
                                               const proto::Lineage& lineage,
                                               const FoundRecords& found) {
@@ -198,6 +206,8 @@ absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const Read
     for (const OwnerRecord& lake : found.others) homes.insert(lake.home);
     const bool is_successor = CountPredecessors(catalog, found) == found.others.size();
     ownership = {.kind = is_successor ? kSuccessor : kShared, .owner = StrJoin(homes, " and ")};
+  } else if (const OwnerRecord* const copy = FindCopySinceAdoption(found)) {
+    ownership = {.kind = kCopied, .owner = copy->home};
   }
   return ownership;
 }
@@ -259,6 +269,7 @@ std::string FileOwnership::Explanation() const {
     case Kind::kSuccessor:
       return "an earlier lake in this catalog's place, since dropped or renamed, has used the data "
              "path";
+    case Kind::kCopied: return StrCat("the copy ", owner, " may have written to the data path");
     case Kind::kUnknown:
       return "the owner record in the data path is gone, malformed or out of reach";
     case Kind::kImport: return "this catalog was imported, and has not adopted the lake's files";
@@ -400,7 +411,8 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   const std::optional<std::string> left_behind = FindOwnerLeftBehind(view, lineage);
   Adoption adoption{.was_owner = found.own.has_value() && !has_other_owner &&
                                  !lineage.awaits_adoption() && lineage.fenced_by().empty() &&
-                                 !left_behind.has_value() && CountPredecessors(*main, found) == 0};
+                                 !left_behind.has_value() && CountPredecessors(*main, found) == 0 &&
+                                 FindCopySinceAdoption(found) == nullptr};
   if (adoption.was_owner) return adoption;
   adoption.former = left_behind.value_or(has_other_owner ? found.own->home : "");
   if (adoption.former == LocationOfCatalog(*main)) adoption.former.clear();

@@ -36,6 +36,7 @@ struct FileOwnership {
     kFenced,     // another catalog has adopted the lake, or this one was rolled back
     kUnknown,    // there has been a record, which cannot be read now
     kSuccessor,  // an earlier catalog in its place may still need what looks like orphans
+    kCopied,     // a copy, served since the last adoption, may have written such files
   };
   Kind kind = Kind::kUnclaimed;
   std::string owner;  // the home of another catalog that the record names
@@ -46,7 +47,9 @@ struct FileOwnership {
   // the former catalog's. And nothing is known of a local data path that this machine lacks.
   bool binds_clients = false;
 
-  bool hides_orphans() const { return binds_clients || kind == Kind::kSuccessor; }
+  bool hides_orphans() const {
+    return binds_clients || kind == Kind::kSuccessor || kind == Kind::kCopied;
+  }
   // Why it deletes less than the owner would; empty if it does not.
   std::string Explanation() const;
 };

@@ -183,9 +183,18 @@ std::vector<FileHolder> ProtectedRows::AllHolders(const FileOwnership& ownership
   return holders;
 }
 
-absl::Status ProtectedRows::CheckHasNoNeighbor() const {
+absl::StatusOr<FileOwnership> ProtectedRows::AdmitOrphanSearch() const {
+  if (const absl::Status status = catalog_.commit_log().Confirm(rows_.base().state()->store.get());
+      !status.ok()) {
+    return absl::FailedPreconditionError(
+        StrCat("only the writer can tell which files are orphans: ", MessageOf(status)));
+  }
+  VARVE_RETURN_IF_ERROR(CheckKnowsDataPath());
+  VARVE_ASSIGN_OR_RETURN(FileOwnership ownership, FindOwnership());
+  if (ownership.hides_orphans()) return ownership;
   VARVE_RETURN_IF_ERROR(CheckIsAloneInDataPath(catalog_, rows_.base()));
-  return check_neighbors_ ? check_neighbors_() : absl::OkStatus();
+  if (check_neighbors_) VARVE_RETURN_IF_ERROR(check_neighbors_());
+  return ownership;
 }
 
 absl::Status ProtectedRows::CheckKnowsDataPath() const {
@@ -295,16 +304,7 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
   };
   if (reader == QueueReader::kOrphanSearch) {
     VARVE_RETURN_IF_ERROR(CheckDataPathIsListedAsSpelt(rows_.base()));
-    if (const absl::Status status = confirm(); !status.ok()) {
-      return absl::FailedPreconditionError(
-          StrCat("only the writer can tell which files are orphans: ", MessageOf(status)));
-    }
-    VARVE_RETURN_IF_ERROR(CheckKnowsDataPath());
-    VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
-    // Else keeper rows name every stored file.
-    if (!ownership.hides_orphans()) {
-      VARVE_RETURN_IF_ERROR(CheckHasNoNeighbor());
-    }
+    VARVE_RETURN_IF_ERROR(AdmitOrphanSearch().status());
   }
   if (catalog_.main() != nullptr ||
       (reader == QueueReader::kCleanUp &&

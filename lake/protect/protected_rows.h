@@ -62,7 +62,9 @@ class ProtectedRows {
   void SetNeighborCheck(std::function<absl::Status()> check) {
     check_neighbors_ = std::move(check);
   }
-  absl::Status CheckHasNoNeighbor() const;
+  // FailedPrecondition: a client would take needed files for orphans. With an ownership that hides
+  // orphans, it is safe only if it reads the keeper rows, which then name every stored file.
+  absl::StatusOr<FileOwnership> AdmitOrphanSearch() const;
 
   // Other clients search for orphans in another way (keeper_rows.h).
   void set_is_duckdb(bool is_duckdb) { is_duckdb_ = is_duckdb; }

@@ -6,7 +6,6 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/commit_log.h"
 #include "catalog/lake_choice.h"
 #include "catalog/pins.h"
 #include "catalog/ref_state.h"
@@ -29,7 +28,7 @@ absl::Status CheckNobodyNeedsFiles(const LakeTransaction& lake) {
   };
   const CatalogState& state = *view.state();
   if (!HoldsLake(catalog)) return absl::OkStatus();
-  VARVE_RETURN_IF_ERROR(catalog.commit_log().Confirm(state.store.get()));
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, lake.protected_rows.AdmitOrphanSearch());
   const std::vector<FileHolder> holders = FindHolders(state, ViewRegistry(), absl::Now());
   if (!holders.empty()) return held_by(holders.front().description);
   if (RecoveryPeriodOf(catalog, state) > absl::ZeroDuration())
@@ -37,12 +36,10 @@ absl::Status CheckNobodyNeedsFiles(const LakeTransaction& lake) {
   VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue, ReadQueueWithHolds(view, {}));
   if (std::ranges::count(queue, FileHold::kMoved, &QueuedFile::hold) > 0)
     return held_by(kMovedFileHolder);
-  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(catalog, view));
   if (ownership.holder.has_value() || ownership.hides_orphans()) {
-    return absl::FailedPreconditionError(ownership.Explanation());
+    return absl::FailedPreconditionError(StrCat(ownership.Explanation(), " (see 'varve adopt')"));
   }
-  VARVE_RETURN_IF_ERROR(CheckHasNoCopy(catalog, view));
-  return lake.protected_rows.CheckHasNoNeighbor();
+  return CheckHasNoCopy(catalog, view);
 }
 
 absl::Status CheckMayDropLake(const LakeTransaction& lake) {
@@ -54,7 +51,6 @@ absl::Status CheckMayDropLake(const LakeTransaction& lake) {
   if (lake.is_read_only || !lake.permitted.rights().may_drop_lake) {
     return absl::PermissionDeniedError("this session may not drop the lake");
   }
-  VARVE_RETURN_IF_ERROR(lake.protected_rows.CheckKnowsDataPath());
   return CheckNobodyNeedsFiles(lake);
 }
 

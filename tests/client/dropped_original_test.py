@@ -1,4 +1,4 @@
-"""A lake's other catalogs keep their files when a new lake takes the name and the data path of their dropped owner."""
+"""A lake's other catalogs keep their files from their owner, and from a new lake with its name and data path."""
 
 import shutil
 import tempfile
@@ -14,11 +14,14 @@ class DroppedOriginalTest(unittest.TestCase):
         self.server = server = self.enterContext(Server("--maintain"))
         self.attach("lake").sql("CREATE TABLE t AS FROM range(100)")
         server.varve("checkpoint", "create", server.folder / "saved")
-        notes = server.data_path() / f"{OWNER_RECORD}.copies"
         for copy in copies:
-            varve("checkpoint", "restore", server.folder / "saved", f"--to={server.catalog(copy)}")
-            self.attach(copy).sql("INSERT INTO t FROM range(100)")
-            eventually(lambda: notes.exists() and f"lakes/{copy}" in notes.read_text())
+            self.add_copy(copy)
+
+    def add_copy(self, name):
+        varve("checkpoint", "restore", self.server.folder / "saved", f"--to={self.server.catalog(name)}")
+        self.attach(name).sql("INSERT INTO t FROM range(100)")
+        notes = self.server.data_path() / f"{OWNER_RECORD}.copies"
+        eventually(lambda: notes.exists() and f"lakes/{name}" in notes.read_text())
 
     def attach(self, name):
         duck = self.server.new_shell()
@@ -48,6 +51,17 @@ class DroppedOriginalTest(unittest.TestCase):
             self.server.varve("sql", "-c", f"DROP DATABASE {copy} WITH (FORCE)")
         self.server.varve("adopt")
         self.assertEqual(self.attach("lake").sql(DELETE_ORPHANS), [(3,)])
+
+    def test_the_owner_spares_the_files_of_a_copy_until_it_adopts(self):
+        self.start("copy")
+        owner = self.attach("lake")
+        self.assertEqual(owner.sql(f"CHECKPOINT; {DELETE_ORPHANS}"), [(0,)])
+        self.assertEqual(self.attach("copy").sql("SELECT sum(range)::INT FROM t"), [(9900,)])
+        self.server.varve("sql", "-c", "DROP DATABASE copy WITH (FORCE)")
+        self.server.varve("adopt")
+        self.assertEqual(owner.sql(DELETE_ORPHANS), [(1,)])
+        self.add_copy("later")
+        self.assertEqual(owner.sql(DELETE_ORPHANS), [(0,)])
 
     def test_an_adoption_without_a_record_keeps_the_notes_of_its_own_copies(self):
         self.start("copy")
