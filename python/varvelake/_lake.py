@@ -119,7 +119,7 @@ class Lake:
 
     def restore(self, name: str, to: int | date) -> None:
         """Gives a table, view or macro its state of an earlier snapshot or time, as a new snapshot."""
-        self._call("restore", [name], **{"to_time" if isinstance(to, date) else "to": to})
+        self._call("restore", [name], **snapshot_flag("to", to))
 
     def run(self, command: str, /, *arguments: object, **flags: object) -> Rows:
         """Runs a command that takes --server and --format, and returns its rows. Findings are an Error."""
@@ -138,12 +138,12 @@ class Lake:
             raise Error(done.stderr + "\n".join(findings))
         return report_of(command, done.stdout)
 
-    def golden(self, *, at: int | None = None) -> str:
+    def golden(self, *, at: int | date | None = None) -> str:
         """The definitions and row counts, as stable text."""
-        return self._call("golden", [], at=at).stdout
+        return self._call("golden", [], **snapshot_flag("at", at)).stdout
 
-    def check_golden(self, file: PathName, *, at: int | None = None) -> None:
-        done = self._call("golden", [], check=os.fspath(file), at=at)
+    def check_golden(self, file: PathName, *, at: int | date | None = None) -> None:
+        done = self._call("golden", [], check=os.fspath(file), **snapshot_flag("at", at))
         if done.returncode == FINDINGS:
             raise GoldenMismatch(done.stdout)
 
@@ -245,6 +245,10 @@ class Branch(Lake):
         self._call("branch", ["drop", self.name])
         self._is_gone = True
         self.close()
+
+
+def snapshot_flag(name: str, moment: int | date | None) -> dict[str, object]:
+    return {f"{name}_time" if isinstance(moment, date) else name: moment}
 
 
 def absolute(data_path: PathName | None) -> str | None:

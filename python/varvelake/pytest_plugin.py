@@ -3,6 +3,7 @@
 import re
 import uuid
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest  # type: ignore[import]
 
@@ -42,15 +43,23 @@ def varve_branch(varve_lake: Lake) -> Iterator[Lake]:
     varve_lake.run("branch", "drop", name)
 
 
+@pytest.fixture(scope="session")  # type: ignore[misc]
+def _varve_written() -> set[Path]:
+    """An update writes a golden file once. Other tests that share it are checked against that."""
+    return set()
+
+
 @pytest.fixture  # type: ignore[misc]
-def varve_golden(varve_lake: Lake, request: pytest.FixtureRequest) -> Callable[[PathName], None]:
+def varve_golden(varve_lake: Lake, _varve_written: set[Path],
+                 request: pytest.FixtureRequest) -> Callable[[PathName], None]:
     """Checks the test's branch, or else its lake, against a file, whose path is relative to the test's folder."""
     def check(name: PathName) -> None:
         lake = request.getfixturevalue("varve_branch") if "varve_branch" in request.fixturenames else varve_lake
         if lake._is_in_transaction():
             pytest.fail("the golden text has only committed changes: end the open transaction first")
         file = request.path.parent / name
-        if request.config.getoption("varve_update_golden"):
+        if request.config.getoption("varve_update_golden") and file.resolve() not in _varve_written:
+            _varve_written.add(file.resolve())
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_text(lake.golden(), encoding="utf-8")
         elif not file.exists():

@@ -3,6 +3,7 @@
 import random
 import subprocess
 import sys
+from datetime import datetime
 from pathlib import Path
 
 import duckdb
@@ -76,6 +77,22 @@ def test_the_fixture_writes_the_lake_of_a_test_without_a_branch(tmp_path):
         varve_golden("g")""")
     subprocess.run([sys.executable, "-m", "pytest", "--varve-update-golden"], cwd=tmp_path, check=True)
     assert "main.t: 3 rows" in (tmp_path / "g").read_text()
+
+
+def test_an_update_fails_where_tests_disagree_on_a_file(tmp_path):
+    (tmp_path / "own_test.py").write_text("""import pytest
+@pytest.mark.parametrize("rows", [1, 1, 2])
+def test(rows, varve_branch, varve_golden):
+    varve_branch.duckdb().sql(f"CREATE TABLE t AS FROM range({rows})")
+    varve_golden("g")""")
+    done = subprocess.run([sys.executable, "-m", "pytest", "--varve-update-golden"], cwd=tmp_path, capture_output=True)
+    assert b"1 failed, 2 passed" in done.stdout
+
+
+def test_a_time_names_the_snapshot(lake):
+    before, moment = lake.golden(), datetime.now()
+    lake.duckdb().sql("DELETE FROM t")
+    assert lake.golden(at=moment) == before != lake.golden()
 
 
 def test_the_fixture_finds_a_branch_that_another_fixture_uses(tmp_path):
