@@ -125,8 +125,9 @@ absl::StatusOr<Report> RunBranchDiff(const Call& call, const Context& context, C
 std::string MergeConclusion(const MergeRequest& request, const MergeReport& merge) {
   const std::string branch = StrCat("branch '", request.branch, "'");
   if (merge.has_conflicts()) return StrCat(branch, " cannot be merged: ", ConflictCount(merge));
-  const std::string how = merge.first_snapshot > merge.last_snapshot
-                              ? "without snapshots"
+  const std::string how = merge.first_snapshot > merge.last_snapshot ? "without snapshots"
+                          : merge.first_snapshot == merge.last_snapshot
+                              ? StrCat("as snapshot ", merge.last_snapshot)
                               : StrCat("as ", merge.first_snapshot, " to ", merge.last_snapshot);
   if (merge.merged_earlier.has_value()) {
     return StrCat(branch, " was already merged ", how, ", at ",
