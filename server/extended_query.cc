@@ -137,7 +137,7 @@ absl::Status Conversation::HandleDescribe(std::string_view body) {
         protocol_state::kProtocolViolation,
         StrCat("invalid DESCRIBE message subtype ", static_cast<int>(static_cast<uint8_t>(kind))));
   }
-  if (statement == nullptr || statement->columns().empty()) {
+  if (statement == nullptr || !statement->returns_rows()) {
     AppendBare('n', out_);
   } else {
     AppendRowDescription(statement->columns(), formats, out_);
@@ -159,7 +159,7 @@ absl::Status Conversation::HandleExecute(std::string_view body) {
     return absl::OkStatus();
   }
   if (portal->is_done) {
-    if (portal->statement->columns().empty()) {
+    if (!portal->statement->returns_rows()) {
       return sql::MakeError(sql::sqlstate::kObjectNotInPrerequisiteState,
                             StrCat("portal \"", name, "\" cannot be run"));
     }

@@ -128,6 +128,7 @@ absl::StatusOr<std::vector<StatementRef>> SessionImplementation::Parse(std::stri
     statements.push_back(*std::move(general));
     return statements;
   }
+  VARVE_RETURN_IF_ERROR((*tree)->CheckAtClauses());
   for (const PgQuery__RawStmt* raw : (*tree)->statements()) {
     statements.push_back(std::make_shared<ParsedStatement>(*tree, raw));
   }
@@ -151,7 +152,7 @@ absl::StatusOr<StatementRef> SessionImplementation::ParseGeneral(std::string_vie
         engine->PrepareText(text, *scope->names);
     status = query.status();
     if (query.ok()) {
-      statement->Describe({}, {(*query)->columns().begin(), (*query)->columns().end()});
+      statement->Describe({}, std::vector((*query)->columns().begin(), (*query)->columns().end()));
     }
   }
   if (is_new) state_.Rollback();  // it only read

@@ -158,7 +158,7 @@ Running SessionImplementation::RunClose(std::string_view name, const Statement& 
 absl::Status SessionImplementation::AdoptPortal(const BoundPortals::Entry& portal) {
   const PgQuery__Node* const node = static_cast<const ParsedStatement&>(*portal.statement).node();
   if (node == nullptr || node->node_case != PG_QUERY__NODE__NODE_SELECT_STMT ||
-      portal.statement->columns().empty()) {
+      !portal.statement->returns_rows()) {
     return RefuseFeature("FETCH or MOVE in a portal that is no SELECT",
                          "Read it with Execute messages.");
   }

@@ -50,9 +50,9 @@ absl::Status SessionImplementation::Describe(std::vector<Oid> types, ParsedState
     query.into_clause = nullptr;
     VARVE_RETURN_IF_ERROR(InferParameterTypes(query, scope->context, types));
   }
-  std::vector<ResultColumn> columns;
+  std::optional<std::vector<ResultColumn>> columns;
   const auto take = [&](std::span<const ResultColumn> other) {
-    columns.assign(other.begin(), other.end());
+    columns.emplace(other.begin(), other.end());
   };
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_SELECT_STMT: {
@@ -76,6 +76,7 @@ absl::Status SessionImplementation::Describe(std::vector<Oid> types, ParsedState
           DescribeModification(
               node, {.statement = scope->context, .names = *scope->names, .parameter_types = types},
               &found));
+      if (columns->empty()) columns.reset();
       types = std::move(found);
       break;
     }
@@ -83,11 +84,12 @@ absl::Status SessionImplementation::Describe(std::vector<Oid> types, ParsedState
       columns = state_.DescribeShow(*node.variable_show_stmt);
       break;
     case PG_QUERY__NODE__NODE_EXPLAIN_STMT:
-      columns = {{.name = "QUERY PLAN", .type = {kTextOid}}};
+      columns.emplace().push_back({.name = "QUERY PLAN", .type = {kTextOid}});
       break;
     case PG_QUERY__NODE__NODE_EXECUTE_STMT: {
       const auto found = state_.prepared.find(TextOf(node.execute_stmt->name));
-      if (found != state_.prepared.end()) take(found->second->columns());
+      if (found != state_.prepared.end() && found->second->returns_rows())
+        take(found->second->columns());
       break;
     }
     case PG_QUERY__NODE__NODE_FETCH_STMT: {

@@ -46,13 +46,16 @@ class ParsedStatement : public Statement {
     return raw_ == nullptr ? general_text_ : tree_->TextOf(*raw_);
   }
   std::span<const Oid> parameters() const override { return parameters_; }
-  std::span<const ResultColumn> columns() const override { return columns_; }
+  std::span<const ResultColumn> columns() const override {
+    return returns_rows() ? std::span(*columns_) : std::span<const ResultColumn>();
+  }
+  bool returns_rows() const override { return columns_.has_value(); }
 
   const std::shared_ptr<const SyntaxTree>& tree() const { return tree_; }
   // nullptr: see general_text.
   const PgQuery__Node* node() const { return raw_ == nullptr ? nullptr : raw_->stmt; }
 
-  void Describe(std::vector<Oid> parameters, std::vector<ResultColumn> columns) {
+  void Describe(std::vector<Oid> parameters, std::optional<std::vector<ResultColumn>> columns) {
     parameters_ = std::move(parameters);
     columns_ = std::move(columns);
   }
@@ -69,7 +72,7 @@ class ParsedStatement : public Statement {
   const PgQuery__RawStmt* raw_ = nullptr;
   std::string general_text_;
   std::vector<Oid> parameters_;
-  std::vector<ResultColumn> columns_;
+  std::optional<std::vector<ResultColumn>> columns_;
   std::shared_ptr<KeptJoin> kept_join_;
 };
 

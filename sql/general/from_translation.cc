@@ -135,6 +135,7 @@ absl::StatusOr<FromItem> Translator::TranslateRelation(const PgQuery__RangeVar& 
       const auto query = std::find_if(at->queries.rbegin(), at->queries.rend(),
                                       [&](const NamedQuery& q) { return q.name == relation; });
       if (query != at->queries.rend()) {
+        VARVE_RETURN_IF_ERROR(names_->CheckHasNoAt(name));
         return RelationOf(query->sql_name, query->columns, relation, name.alias);
       }
     }

@@ -31,6 +31,10 @@ class QueryNames {
   // The table of a name in FROM, at the snapshot that its AT clause or the session says. Errors:
   // 42P01 with the nearest name.
   virtual absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const = 0;
+  // For a name that means something without snapshots, such as a query of WITH. Errors: 42809.
+  virtual absl::Status CheckHasNoAt(const PgQuery__RangeVar& /*name*/) const {
+    return absl::OkStatus();
+  }
   // A table function: varve.changes(3, 7). Arguments are constants. Errors: 42883.
   virtual absl::StatusOr<TableRef> FindTableFunction(
       std::string_view schema, std::string_view name,

@@ -307,6 +307,12 @@ absl::StatusOr<std::optional<SnapshotId>> SessionNames::SnapshotOf(
   return snapshot;
 }
 
+absl::Status SessionNames::CheckHasNoAt(const PgQuery__RangeVar& name) const {
+  if (tree_ == nullptr || tree_->AtOf(name) == nullptr) return absl::OkStatus();
+  return MakeErrorAt(PositionOf(name.location), sqlstate::kWrongObjectType,
+                     StrCat("\"", TextOf(name.relname), "\" has no snapshots, so it takes no AT"));
+}
+
 absl::StatusOr<LakeTransactionRef> SessionNames::InSchema(std::string_view schema) const {
   if (schema != kCurrent && schema != kVarveSchema) return transaction_->InLake(schema);
   const std::string path = view_.has_value() ? view_->search_path : search_path();
@@ -367,6 +373,7 @@ absl::StatusOr<TableRef> SessionNames::FindView(std::string_view schema, std::st
     return MakeError("42P17", StrCat("infinite recursion detected in view \"", name, "\""));
   }
   VARVE_ASSIGN_OR_RETURN(std::shared_ptr<const SyntaxTree> tree, SyntaxTree::Parse(view->query));
+  VARVE_RETURN_IF_ERROR(tree->CheckAtClauses());
   auto names = std::make_unique<SessionNames>(
       &state_, transaction_, tree.get(),
       InView{.search_path = view->search_path, .at = at, .depth = depth});
@@ -417,6 +424,7 @@ absl::StatusOr<TableRef> SessionNames::FindWithoutLock(const PgQuery__RangeVar& 
     const auto found = state_.temporary->find(table);
     if (found != state_.temporary->end()) {
       has_found_others_ = true;
+      VARVE_RETURN_IF_ERROR(CheckHasNoAt(name));
       return TableRef(found->second);
     }
   }
@@ -424,7 +432,10 @@ absl::StatusOr<TableRef> SessionNames::FindWithoutLock(const PgQuery__RangeVar& 
   if (schema == kPgCatalog || schema == kInformationSchema ||
       (schema.empty() && table.starts_with("pg_"))) {
     VARVE_ASSIGN_OR_RETURN(TableRef found, FindInSystem(schema, table));
-    if (found != nullptr) return found;
+    if (found != nullptr) {
+      VARVE_RETURN_IF_ERROR(CheckHasNoAt(name));
+      return found;
+    }
   }
   has_found_others_ = true;
   VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> at, SnapshotOf(name));
@@ -471,7 +482,9 @@ absl::StatusOr<TableRef> SessionNames::FindWithoutLock(const PgQuery__RangeVar& 
     VARVE_ASSIGN_OR_RETURN(const TableRef flushed, FindFlushedTable(lake, *tree_, table));
     if (flushed != nullptr) return flushed;
     VARVE_ASSIGN_OR_RETURN(const TableRef sequence, FindSequenceTable(lake, table));
-    if (sequence != nullptr) return sequence;
+    if (sequence == nullptr) continue;
+    VARVE_RETURN_IF_ERROR(CheckHasNoAt(name));
+    return sequence;
   }
   return UnknownTable(name);
 }

@@ -62,6 +62,7 @@ class SessionNames : public QueryNames {
 
   // This and FindWritable lock the table for reading or writing. Errors: also those of Lock.
   absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override;
+  absl::Status CheckHasNoAt(const PgQuery__RangeVar& name) const override;
   absl::StatusOr<TableRef> FindTableFunction(std::string_view schema, std::string_view name,
                                              std::span<const std::string> arguments) const override;
   std::optional<Value> SessionFunction(std::string_view name,

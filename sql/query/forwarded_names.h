@@ -20,6 +20,9 @@ class ForwardedNames : public QueryNames {
   absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override {
     return names_.FindTable(name);
   }
+  absl::Status CheckHasNoAt(const PgQuery__RangeVar& name) const override {
+    return names_.CheckHasNoAt(name);
+  }
   absl::StatusOr<TableRef> FindTableFunction(
       std::string_view schema, std::string_view name,
       std::span<const std::string> arguments) const override {

@@ -24,8 +24,9 @@ class Statement {
   virtual std::string_view text() const = 0;
   // Types of $1, $2, …, found out from their use where the client did not say.
   virtual std::span<const Oid> parameters() const = 0;
-  // Empty: it returns no rows.
   virtual std::span<const ResultColumn> columns() const = 0;
+  // Rows need not have columns: SELECT FROM t.
+  virtual bool returns_rows() const { return !columns().empty(); }
 };
 using StatementRef = std::shared_ptr<const Statement>;
 

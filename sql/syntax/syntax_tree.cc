@@ -8,12 +8,12 @@
 #include <optional>
 #include <utility>
 
-#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/limits/cancellation.h"
 #include "sql/limits/limits.h"
 #include "sql/limits/statement_shape.h"
+#include "sql/syntax/at_clauses.h"
 #include "sql/syntax/grammar.h"
 #include "sql/syntax/long_lists.h"
 #include "sql/syntax/message_walk.h"
@@ -31,119 +31,6 @@ int32_t CharactersIn(std::string_view text, size_t bytes) {
     return (static_cast<unsigned char>(c) & 0xC0) != 0x80;  // continuation bytes of UTF-8
   }));
 }
-
-// Finds the AT clauses of a text and puts blanks in their place.
-class AtClauses {
- public:
-  explicit AtClauses(std::string* text) : text_(text), lexer_(original_ = *text) {}
-
-  absl::flat_hash_map<int32_t, AtClause> Cut() && {
-    // Where the name that AT may follow begins; a dot joins it with the next word.
-    size_t name_begin = 0;
-    bool joined = false;
-    for (Advance(); token_.kind != SqlToken::Kind::kEnd;) {
-      if (token_.IsWord("at") && has_name_ && !joined) {
-        const size_t begin = token_.begin;
-        AtClause clause;
-        if (Take(&clause)) {
-          std::fill_n(text_->data() + begin, end_ - begin, ' ');
-          found_.emplace(static_cast<int32_t>(name_begin), std::move(clause));
-          has_name_ = false;
-          continue;
-        }
-        has_name_ = false;
-        continue;  // the token behind AT is read already
-      }
-      if (token_.IsName()) {
-        if (!joined) name_begin = token_.begin;
-        has_name_ = true;
-        joined = false;
-      } else if (token_.IsSymbol('.') && has_name_) {
-        joined = true;
-      } else {
-        has_name_ = false;
-        joined = false;
-      }
-      Advance();
-    }
-    return std::move(found_);
-  }
-
- private:
-  void Advance() {
-    do {
-      token_ = lexer_.Next();
-    } while (token_.kind == SqlToken::Kind::kComment);
-  }
-
-  // Reads `AT (VERSION => 3)` from AT on. false: it is something else.
-  bool Take(AtClause* clause) {
-    Advance();
-    if (!token_.IsSymbol('(')) return false;
-    Advance();
-    if (!token_.IsWord("version") && !token_.IsWord("timestamp")) return false;
-    clause->is_version = token_.IsWord("version");
-    Advance();
-    // "=>" comes as two symbols.
-    if (!token_.IsSymbol('=')) return false;
-    Advance();
-    if (!token_.IsSymbol('>')) return false;
-    Advance();
-    if (!TakeValue(clause)) return false;
-    while (token_.IsSymbol('+') || token_.IsSymbol('-')) {
-      AtClause::Shift shift{.is_back = token_.IsSymbol('-')};
-      Advance();
-      if (!token_.IsWord("interval")) return false;
-      Advance();
-      if (token_.kind != SqlToken::Kind::kString) return false;
-      shift.interval = token_.text;
-      Advance();
-      if (token_.IsName()) {  // interval '1' week
-        StrAppend(&shift.interval, " ", token_.text);
-        Advance();
-      }
-      clause->shifts.push_back(std::move(shift));
-    }
-    if (!token_.IsSymbol(')') || (clause->is_version && !clause->shifts.empty())) return false;
-    end_ = token_.end;
-    Advance();
-    return true;
-  }
-
-  // A number, the text of a time, or now().
-  bool TakeValue(AtClause* clause) {
-    if (token_.IsWord("now") || token_.IsWord("current_timestamp")) {
-      const bool is_call = token_.IsWord("now");
-      clause->value = "now";
-      Advance();
-      if (!is_call) return true;
-      if (!token_.IsSymbol('(')) return false;
-      Advance();
-      if (!token_.IsSymbol(')')) return false;
-      Advance();
-      return true;
-    }
-    if (token_.IsWord("timestamp") || token_.IsWord("timestamptz")) Advance();
-    if (token_.kind != SqlToken::Kind::kNumber && token_.kind != SqlToken::Kind::kString) {
-      return false;
-    }
-    clause->value = token_.text;
-    Advance();
-    while (token_.IsSymbol(':')) {  // '…'::timestamptz
-      Advance();
-      if (token_.IsName()) Advance();
-    }
-    return true;
-  }
-
-  std::string* text_;
-  std::string original_;
-  SqlLexer lexer_;
-  SqlToken token_;
-  bool has_name_ = false;
-  size_t end_ = 0;
-  absl::flat_hash_map<int32_t, AtClause> found_;
-};
 
 struct ParseResultDeleter {
   void operator()(PgQueryProtobufParseResult* result) const {
@@ -252,13 +139,16 @@ absl::StatusOr<std::shared_ptr<const SyntaxTree>> SyntaxTree::Parse(std::string_
   const std::string* parsed = tree->cuts_.empty() ? &tree->text_ : &tree->shortened_;
   // Only a text with an arrow can travel in time.
   std::string cut;
+  std::vector<CutAtClause> clauses;
   if (parsed->find("=>") != std::string::npos) {
     cut = *parsed;
-    tree->at_ = AtClauses(&cut).Cut();
+    clauses = CutAtClauses(&cut);
     parsed = &cut;
   }
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<OwningRoot> root, RootOf(*parsed, *tree));
   tree->root_ = root.release();
+  tree->at_ = AttachAtClauses(*tree->root_, &clauses);
+  if (!clauses.empty()) tree->stray_at_ = clauses.front().location;
   return tree;
 }
 
@@ -286,6 +176,12 @@ const AtClause* SyntaxTree::AtOf(const PgQuery__RangeVar& table) const {
   if (at_.empty()) return nullptr;
   const auto found = at_.find(table.location);
   return found == at_.end() ? nullptr : &found->second;
+}
+
+absl::Status SyntaxTree::CheckAtClauses() const {
+  if (stray_at_ < 0) return absl::OkStatus();
+  return MakeErrorAt(PositionOf(stray_at_), sqlstate::kSyntaxError,
+                     "AT must follow the name or the alias of a table in FROM, once");
 }
 
 std::string_view SyntaxTree::CutRowsOf(const PgQuery__InsertStmt& insert) const {

@@ -55,6 +55,8 @@ class SyntaxTree {
   std::string_view TextOf(const PgQuery__RawStmt& statement) const;
   // nullptr: none behind this name.
   const AtClause* AtOf(const PgQuery__RangeVar& table) const;
+  // 42601: one belongs to no table. Parse accepts that, since a stored view may have it.
+  absl::Status CheckAtClauses() const;
   // Rows of an INSERT that follow those of its VALUES list (long_values.h); empty: none.
   std::string_view CutRowsOf(const PgQuery__InsertStmt& insert) const;
   // A location of a node as clients count it: in characters, from 1.
@@ -66,6 +68,7 @@ class SyntaxTree {
   std::string shortened_;  // text_ without what was cut; empty: nothing was
   std::vector<CutValues> cuts_;
   absl::flat_hash_map<int32_t, AtClause> at_;  // by the location of the name
+  int32_t stray_at_ = -1;
   PgQuery__ParseResult* root_ = nullptr;
 };
 
