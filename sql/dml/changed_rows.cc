@@ -7,6 +7,16 @@
 
 namespace varve::sql {
 
+absl::StatusOr<TableRef> OverlaidNames::FindTable(const PgQuery__RangeVar& name) const {
+  if (TextOf(name.relname) != TextOf(name_.relname) ||
+      TextOf(name.schemaname) != TextOf(name_.schemaname) ||
+      (name_.location < 0 && name.location >= 0)) {
+    return ForwardedNames::FindTable(name);
+  }
+  VARVE_RETURN_IF_ERROR(CheckHasNoAt(name));
+  return table_;
+}
+
 PgQuery__Node* MakeNode(NodeArena* arena, PgQuery__Node__NodeCase node_case) {
   PgQuery__Node* node = arena->Make(pg_query__node__init);
   node->node_case = node_case;

@@ -23,17 +23,13 @@
 
 namespace varve::sql {
 
-// The names of a statement, with one table put in the place of another.
+// The names of a statement, with one table put in the place of another. With the location -1, it
+// takes only that of generated names, not of those in the statement's text.
 class OverlaidNames : public ForwardedNames {
  public:
   OverlaidNames(const QueryNames& names, const PgQuery__RangeVar& name, TableRef table)
       : ForwardedNames(&names), name_(name), table_(std::move(table)) {}
-  absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override {
-    return TextOf(name.relname) == TextOf(name_.relname) &&
-                   TextOf(name.schemaname) == TextOf(name_.schemaname)
-               ? table_
-               : ForwardedNames::FindTable(name);
-  }
+  absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override;
 
  private:
   const PgQuery__RangeVar& name_;

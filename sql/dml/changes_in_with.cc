@@ -8,7 +8,9 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/dml/changed_rows.h"
+#include "sql/dml/late_reads.h"
 #include "sql/dml/modification.h"
+#include "sql/settings/no_effect.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/temporary_table.h"
 #include "sql/values/sql_error.h"
@@ -94,7 +96,13 @@ class ChangesInWith {
 
   absl::Status RunOne(const PgQuery__CommonTableExpr& named, const PgQuery__WithClause& with) {
     const PgQuery__Node* change = named.ctequery;
-    if (WithOf(*change) == nullptr) change = WithOther(*change, QueriesSoFar(with), &scope_->arena);
+    PgQuery__WithClause* const outer = QueriesSoFar(with);
+    if (WithOf(*change) == nullptr) {
+      change = WithOther(*change, outer, &scope_->arena);
+    } else if (std::ranges::any_of(TableNamesIn(*change),
+                                   [&](const auto* read) { return NamesQueryOf(outer, *read); })) {
+      return RefuseFeature("reading an outer WITH in a change with its own", "Use one WITH.");
+    }
     VARVE_RETURN_IF_ERROR(CheckReadsNoChanged(*change));
     ModificationContext context{.statement = scope_->context,
                                 .names = *scope_->names,
@@ -114,7 +122,7 @@ class ChangesInWith {
                                          ? RunUpdate(*change->update_stmt, context)
                                          : RunDelete(*change->delete_stmt, context));
     }
-    changed_.emplace_back(TextOf(TargetOf(*change).relname));
+    changed_.push_back(&TargetOf(*change));
     return result.columns.empty() ? absl::OkStatus() : Name(named, std::move(result));
   }
 
@@ -148,14 +156,10 @@ class ChangesInWith {
                                                 ? statement.insert_stmt->relation
                                                 : nullptr;
     for (const PgQuery__RangeVar* table : TableNamesIn(statement)) {
-      if (table == filled ||
-          std::find(changed_.begin(), changed_.end(), table->relname) == changed_.end()) {
-        continue;
+      if (table == filled) continue;
+      for (const PgQuery__RangeVar* changed : changed_) {
+        VARVE_RETURN_IF_ERROR(CheckIsUnchanged(*table, *changed, *scope_->context.names));
       }
-      return MakeErrorAt(
-          scope_->context.PositionOf(table->location), sqlstate::kFeatureNotSupported,
-          StrCat("\"", table->relname, "\" is changed in WITH and read in the same statement"),
-          "Use two statements in a transaction.");
     }
     return absl::OkStatus();
   }
@@ -163,7 +167,7 @@ class ChangesInWith {
   StatementScope* scope_;
   std::vector<Oid>* types_;
   std::vector<PgQuery__Node*> queries_;  // those of WITH that only read
-  std::vector<std::string> changed_;     // names of tables
+  std::vector<const PgQuery__RangeVar*> changed_;
 };
 
 }  // namespace

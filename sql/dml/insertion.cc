@@ -10,6 +10,7 @@
 #include "sql/dml/changed_rows.h"
 #include "sql/dml/column_defaults.h"
 #include "sql/dml/conflict_target.h"
+#include "sql/dml/late_reads.h"
 #include "sql/dml/returning.h"
 #include "sql/query/expression.h"
 #include "sql/query/query_planner.h"
@@ -58,7 +59,14 @@ class Inserter {
     defaults_.emplace(*table_, context_.statement);
     if (insert_.on_conflict_clause != nullptr) {
       VARVE_RETURN_IF_ERROR(CheckConflictTarget(*insert_.on_conflict_clause, table_.get()));
+      const PgQuery__OnConflictClause& clause = *insert_.on_conflict_clause;
+      for (const NodeList parts :
+           {ListOf(clause.n_target_list, clause.target_list), NodeList(&clause.where_clause, 1)}) {
+        VARVE_RETURN_IF_ERROR(CheckLateReads(parts, *insert_.relation, insert_.with_clause,
+                                             *context_.statement.names));
+      }
     }
+    VARVE_RETURN_IF_ERROR(CheckReturning(insert_, *context_.statement.names));
     if (insert_.override != PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
       VARVE_ASSIGN_OR_RETURN(generated_, GeneratedColumnsOf(*table_));
     }
@@ -84,6 +92,7 @@ class Inserter {
     const size_t length = values.values_lists[0]->list->n_items;
     if (insert_.n_cols == 0 && length < columns_.size()) columns_.resize(length);
     VARVE_RETURN_IF_ERROR(defaults_->LeaveOut(columns_));
+    bool has_subquery = false;
     // All lists are checked before a default takes a number from a sequence.
     for (const PgQuery__Node* node : ListOf(values.n_values_lists, values.values_lists)) {
       const NodeList items = ListOf(node->list->n_items, node->list->items);
@@ -100,8 +109,11 @@ class Inserter {
       for (size_t i = 0; i < items.size(); ++i) {
         if (items[i]->node_case == PG_QUERY__NODE__NODE_SET_TO_DEFAULT) continue;
         VARVE_RETURN_IF_ERROR(CheckAssignable(*table_, generated_, columns_[i]));
+        has_subquery |=
+            items[i]->node_case != PG_QUERY__NODE__NODE_A_CONST && !TableNamesIn(*items[i]).empty();
       }
     }
+    std::vector<Row> waiting;  // a subquery must not see them
     for (const PgQuery__Node* node : ListOf(values.n_values_lists, values.values_lists)) {
       const NodeList items = ListOf(node->list->n_items, node->list->items);
       Row row(table_->columns().size());
@@ -118,8 +130,14 @@ class Inserter {
         if (!is_taken) others.push_back(i);
       }
       if (!others.empty()) VARVE_RETURN_IF_ERROR(AskForItems(items, others, &row));
-      VARVE_RETURN_IF_ERROR(AddNew(std::move(row)));
+      VARVE_RETURN_IF_ERROR(defaults_->SetLeftOut(&row));
+      if (has_subquery) {
+        waiting.push_back(std::move(row));
+      } else {
+        VARVE_RETURN_IF_ERROR(Add(std::move(row)));
+      }
     }
+    for (Row& row : waiting) VARVE_RETURN_IF_ERROR(Add(std::move(row)));
     return InsertCutRows(context_.statement.tree->CutRowsOf(insert_));
   }
 
@@ -215,7 +233,10 @@ class Inserter {
                            "Use INSERT ... SELECT * FROM (VALUES ...) AS v.");
     }
     PgQuery__SelectStmt select = *insert_.select_stmt->select_stmt;
-    if (insert_.with_clause != nullptr) select.with_clause = insert_.with_clause;
+    if (insert_.with_clause != nullptr &&
+        std::exchange(select.with_clause, insert_.with_clause) != nullptr) {
+      return RefuseFeature("WITH both before INSERT and before its query", "Use one WITH.");
+    }
     VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<GeneralQuery> query,
                            PlanQuery(select, context_.statement, context_.parameter_types));
     if (query->columns().size() > columns_.size()) {

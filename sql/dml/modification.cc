@@ -16,6 +16,7 @@
 #include "sql/dml/changed_rows.h"
 #include "sql/dml/dropped_files.h"
 #include "sql/dml/file_removals.h"
+#include "sql/dml/late_reads.h"
 #include "sql/dml/returning.h"
 #include "sql/dml/values_join.h"
 #include "sql/general/expression.h"
@@ -398,6 +399,7 @@ absl::StatusOr<std::vector<size_t>> TargetColumns(NodeList names, const Writable
 
 absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
                                        const ModificationContext& context) {
+  VARVE_RETURN_IF_ERROR(CheckReturning(update, *context.statement.names));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<WritableTable> table,
                          context.names.FindWritable(*update.relation));
   VARVE_RETURN_IF_ERROR(table->CheckWritable());
@@ -451,6 +453,7 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
 
 absl::StatusOr<Modification> RunDelete(const PgQuery__DeleteStmt& deletion,
                                        const ModificationContext& context) {
+  VARVE_RETURN_IF_ERROR(CheckReturning(deletion, *context.statement.names));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<WritableTable> table,
                          context.names.FindWritable(*deletion.relation));
   VARVE_RETURN_IF_ERROR(table->CheckWritable());

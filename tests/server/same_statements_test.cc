@@ -42,6 +42,17 @@ void ExpectSame(const Statements& statements) {
             Answers(BothServers::Get().postgres_port, statements));
 }
 
+TEST(SameStatementsTest, SubqueriesReadTheStateBeforeTheStatement) {
+  ExpectSame({
+      "CREATE TEMP TABLE early(a bigint); CREATE TEMP TABLE joined AS SELECT generate_series(0, 4) "
+      "AS a",
+      "INSERT INTO early VALUES (1), ((SELECT count(*) FROM early)), ((SELECT max(a) FROM early)) "
+      "RETURNING a",
+      "DELETE FROM early USING joined WHERE early.a = joined.a RETURNING (SELECT count(*) FROM "
+      "joined)",
+  });
+}
+
 TEST(SameStatementsTest, SeveralColumnsFromOneRow) {
   ExpectSame({
       "CREATE TABLE t(id int PRIMARY KEY, a int, b text, c numeric(10,2))",

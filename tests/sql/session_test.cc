@@ -170,6 +170,76 @@ TEST_F(SessionTest, ThePastIsReadWithAtAndBySetting) {
               ElementsAre("RESET", "1", "SELECT 1"));
 }
 
+TEST_F(SessionTest, AtFollowsANameOrAnAlias) {
+  MakeTable();
+  for (const char* before :
+       {"ducklake_table a", "public.ducklake_table AS a", "ducklake_table /**/ \"at\"",
+        "(SELECT 1) x CROSS JOIN ducklake_table a", "(SELECT 1) x, ONLY ducklake_table a"}) {
+    for (const char* version : {"0", "1"}) {
+      EXPECT_THAT(Run(StrCat("SELECT count(*) FROM ", before, " AT (VERSION => ", version, ")")),
+                  ElementsAre(version, "SELECT 1"))
+          << before;
+    }
+  }
+  EXPECT_THAT(
+      Run("SELECT 5 UNION ALL SELECT count(*) FROM ducklake_table a AT (VERSION => 0) ORDER BY 1"),
+      ElementsAre("0", "5", "SELECT 2"));
+}
+
+TEST_F(SessionTest, AtIsNeverIgnored) {
+  MakeTable();
+  Run("CREATE TEMP TABLE mine (a int); CREATE SEQUENCE numbers");
+  for (const auto& [before, state] : std::vector<std::pair<std::string, std::string>>{
+           {"SELECT * FROM (TABLE ducklake_table) a", "42601"},
+           {"SELECT * FROM ducklake_table AT (VERSION => 1) a", "42601"},
+           {"SELECT * FROM ducklake_table ORDER BY table_id", "42601"},
+           {"SELECT * FROM generate_series(1, 2) n", "42601"},
+           {"TRUNCATE mine", "42601"},
+           {"DROP TABLE mine", "42601"},
+           {"DELETE FROM ducklake_table a", "25006"},
+           {"WITH a AS (TABLE ducklake_table) SELECT * FROM a", "42809"},
+           {"WITH a AS (DELETE FROM mine RETURNING 1) SELECT * FROM a", "42809"},
+           {"SELECT * FROM mine", "42809"},
+           {"SELECT * FROM numbers", "42809"},
+           {"SELECT * FROM pg_tables", "42809"},
+           {"FROM ducklake_table", "42601"}}) {
+    EXPECT_THAT(Run(before + " AT (VERSION => 0)"), ElementsAre(StartsWith("ERROR " + state)))
+        << before;
+  }
+}
+
+TEST_F(SessionTest, AStatementNeverReadsItsOwnChanges) {
+  Run("CREATE TABLE m (a int PRIMARY KEY); INSERT INTO m VALUES (1), (2); CREATE VIEW v AS TABLE "
+      "m; CREATE VIEW w AS TABLE v; CREATE TABLE other (a int)");
+  for (const char* statement :
+       {"DELETE FROM m RETURNING (SELECT count(*) FROM m)",
+        "UPDATE m SET a = -a RETURNING (SELECT max(a) FROM public.m)",
+        "INSERT INTO m VALUES (3) RETURNING (SELECT count(*) FROM w)",
+        "INSERT INTO m VALUES (1) ON CONFLICT (a) DO UPDATE SET a = (SELECT max(a) + 5 FROM m)",
+        "INSERT INTO m VALUES (1) ON CONFLICT (a) DO UPDATE SET a = 7 WHERE 2 IN (TABLE m)",
+        "WITH d AS (DELETE FROM m) SELECT count(*) FROM w",
+        "WITH other AS (SELECT 1) DELETE FROM m RETURNING (TABLE other)",
+        "WITH x AS (SELECT 1) INSERT INTO m WITH other AS (SELECT 9) TABLE other",
+        "WITH other AS (SELECT 9), i AS (WITH x AS (SELECT 1) INSERT INTO m TABLE other) SELECT "
+        "1"}) {
+    EXPECT_THAT(Run(statement), ElementsAre(StartsWith("ERROR 0A000"))) << statement;
+  }
+  EXPECT_THAT(Run("TABLE m ORDER BY a"), ElementsAre("1", "2", "SELECT 2"));
+}
+
+TEST_F(SessionTest, RowsNeedNoColumns) {
+  Run("CREATE TEMP TABLE mine (a int); PREPARE reads AS SELECT; PREPARE writes AS DELETE FROM "
+      "mine");
+  for (const auto& [text, returns_rows] : {std::pair{"SELECT FROM mine", true},
+                                           {"EXECUTE reads", true},
+                                           {"EXECUTE writes", false},
+                                           {"SELECT 1 AS a INTO other", false}}) {
+    const absl::StatusOr<StatementRef> statement = session_->Prepare(text, {});
+    ASSERT_TRUE(statement.ok()) << statement.status();
+    EXPECT_EQ((*statement)->returns_rows(), returns_rows) << text;
+  }
+}
+
 TEST_F(SessionTest, ATimeOfThePastIsSoLongAgo) {
   MakeTable();
   const auto tables_at = [&](std::string_view time) {
