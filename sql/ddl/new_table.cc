@@ -39,6 +39,11 @@ absl::Status CheckColumnNames(const NewTable& table) {
                        StrCat("column \"", column.name, "\" specified more than once"));
     }
   }
+  for (const std::string& column : table.primary_key) {
+    if (names.contains(column)) continue;
+    return MakeError(sqlstate::kUndefinedColumn,
+                     StrCat("column \"", column, "\" named in key does not exist"));
+  }
   return absl::OkStatus();
 }
 
@@ -232,6 +237,7 @@ absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar
       key.push_back(std::find_if(table.columns.begin(), table.columns.end(),
                                  [&](const ResultColumn& c) { return c.name == column; }) -
                     table.columns.begin());
+      table.not_null[key.back()] = true;
     }
     auto made = std::make_shared<TemporaryTable>(
         TemporaryTable::Definition{.name = table.name,

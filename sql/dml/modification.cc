@@ -67,8 +67,10 @@ class RowFinder {
       const ResultColumn& column = table_.columns()[set.columns[i]];
       VARVE_ASSIGN_OR_RETURN(
           const bool is_taken,
-          EvaluateFor(*set.values[i], column.type, column.name, context_.statement,
-                      ParametersOf(context_), &constants, i));
+          IsVolatile(*set.values[i])
+              ? absl::StatusOr<bool>(false)
+              : EvaluateFor(*set.values[i], column.type, column.name, context_.statement,
+                            ParametersOf(context_), &constants, i));
       if (!is_taken) {
         asked.push_back(i);
         targets.push_back(MakeTarget(&arena, set.values[i]));

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "sql/dml/changed_rows.h"
+#include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
 
 namespace varve::sql {
@@ -22,13 +23,14 @@ struct NamedValues {
 };
 
 std::optional<NamedValues> FindValues(const PgQuery__UpdateStmt& update) {
-  if (update.n_from_clause != 1) return std::nullopt;
+  if (update.n_from_clause != 1 || update.n_returning_list > 0) return std::nullopt;
   const PgQuery__Node& from = *update.from_clause[0];
   const PgQuery__Node* query = nullptr;
   NamedValues found;
   NodeList names;
   if (from.node_case == PG_QUERY__NODE__NODE_RANGE_VAR && update.with_clause != nullptr &&
-      update.with_clause->n_ctes == 1 && from.range_var->alias == nullptr) {
+      update.with_clause->n_ctes == 1 && from.range_var->alias == nullptr &&
+      TextOf(from.range_var->schemaname).empty()) {
     const PgQuery__CommonTableExpr& cte = *update.with_clause->ctes[0]->common_table_expr;
     if (TextOf(from.range_var->relname) != TextOf(cte.ctename)) return std::nullopt;
     found.name = TextOf(cte.ctename);
@@ -51,6 +53,16 @@ std::optional<NamedValues> FindValues(const PgQuery__UpdateStmt& update) {
   return found;
 }
 
+// A function may give another value each time, and a column would be taken for one of the table.
+bool MayBeRepeated(const PgQuery__Node& value) {
+  const PgQuery__Node* inner = &value;
+  while (inner->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) inner = inner->type_cast->arg;
+  const auto any = [](const ProtobufCMessage&) { return true; };
+  return inner->node_case == PG_QUERY__NODE__NODE_A_CONST ||
+         !(AnyMessage<ProtobufCMessage>(inner->base, pg_query__func_call__descriptor, any) ||
+           AnyMessage<ProtobufCMessage>(inner->base, pg_query__column_ref__descriptor, any));
+}
+
 // Puts the values of one row in the place of the columns they are called by.
 class Substitution {
  public:
@@ -64,8 +76,7 @@ class Substitution {
     if (node == nullptr || !is_possible_) return node;
     switch (node->node_case) {
       case PG_QUERY__NODE__NODE_A_CONST:
-      case PG_QUERY__NODE__NODE_PARAM_REF:
-      case PG_QUERY__NODE__NODE_SET_TO_DEFAULT: return node;
+      case PG_QUERY__NODE__NODE_PARAM_REF: return node;
       case PG_QUERY__NODE__NODE_COLUMN_REF: return ReplaceColumn(node);
       case PG_QUERY__NODE__NODE_A_EXPR: {
         PgQuery__Node* copy = arena_->Copy(*node);
@@ -119,7 +130,8 @@ class Substitution {
     for (size_t i = 0; i < values_.columns.size(); ++i) {
       if (values_.columns[i] != name) continue;
       // Where both have the name, PostgreSQL calls it ambiguous.
-      is_possible_ = i < row_.size() && (is_qualified || !IsColumnOfTable(name));
+      is_possible_ =
+          i < row_.size() && MayBeRepeated(*row_[i]) && (is_qualified || !IsColumnOfTable(name));
       return is_possible_ ? row_[i] : node;
     }
     // Of the table, or an error that the general engine words.

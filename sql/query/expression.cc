@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "sql/general/expression.h"
 #include "sql/limits/limits.h"
+#include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
 #include "sql/syntax/type_resolution.h"
 #include "sql/tables/scalar_function.h"
@@ -239,6 +240,16 @@ absl::StatusOr<bool> Evaluate(const PgQuery__Node& expression, const StatementCo
                               const ParameterValues& parameters, PgType* type, Row* row,
                               size_t place) {
   return Evaluator(context, parameters).Run(expression, type, row, place);
+}
+
+bool IsVolatile(const PgQuery__Node& expression) {
+  return AnyMessage<PgQuery__FuncCall>(
+      expression.base, pg_query__func_call__descriptor, [](const PgQuery__FuncCall& call) {
+        const std::string name = AsciiStrToLower(FunctionOf(call));
+        return name == "clock_timestamp" ||
+               std::ranges::count(FindScalarFunctions(name), Volatility::kVolatile,
+                                  &ScalarFunction::volatility) > 0;
+      });
 }
 
 absl::StatusOr<bool> EvaluateFor(const PgQuery__Node& expression, const PgType& column_type,

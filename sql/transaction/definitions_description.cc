@@ -30,6 +30,13 @@ void DescribeIndex(const UniqueIndexDefinition& index, uint32_t lake, SystemRela
   table->keys.push_back(std::move(key));
 }
 
+// Earlier releases recorded only the table that owns a sequence.
+bool IsOfColumn(const SequenceDefinition& sequence, const SystemColumn& column) {
+  return sequence.owner_column.empty()
+             ? sequence.name == StrCat(sequence.owner, "_", column.name, "_seq")
+             : sequence.owner_column == column.name;
+}
+
 }  // namespace
 
 absl::StatusOr<LakeDescription> DescribeWithDefinitions(const LakeTransactionRef& transaction) {
@@ -49,6 +56,10 @@ absl::StatusOr<LakeDescription> DescribeWithDefinitions(const LakeTransactionRef
         column.default_expression = identity->is_always ? kAlwaysIdentity : kDefaultIdentity;
       }
       column.comment = definitions->CommentOf(relation.name, column.name);
+      for (const SequenceDefinition& sequence : definitions->sequences()) {
+        if (sequence.owner == relation.name && IsOfColumn(sequence, column))
+          column.owned_sequence = sequence.name;
+      }
     }
     return columns;
   };

@@ -53,6 +53,44 @@ TEST(SameStatementsTest, SubqueriesReadTheStateBeforeTheStatement) {
   });
 }
 
+TEST(SameStatementsTest, ASequenceGivesEachRowItsOwnNumber) {
+  ExpectSame({
+      "CREATE SEQUENCE q; CREATE TABLE counted(id int PRIMARY KEY, n serial, m int)",
+      "INSERT INTO counted(id) VALUES (1), (2), (3)",
+      "UPDATE counted SET n = nextval('q') WHERE id = 9",
+      "UPDATE counted SET n = -nextval('q')::int RETURNING n",
+      "UPDATE counted SET n = DEFAULT RETURNING n, nextval('q')",
+      "UPDATE counted SET n = DEFAULT FROM (VALUES (1)) v(i) WHERE id > i",
+      "SELECT n FROM counted ORDER BY n",
+      "UPDATE counted SET n = i, m = i FROM (VALUES (nextval('q')), (NULL)) v(i) WHERE id = 1 AND "
+      "i > 0",
+      "UPDATE counted SET id = 1 FROM (VALUES (1, 9)) v(i, s) WHERE id = i RETURNING *",
+      "DROP TABLE counted; DROP SEQUENCE q",
+  });
+}
+
+TEST(SameStatementsTest, AColumnKeepsItsSequenceThroughRenames) {
+  ExpectSame({
+      "CREATE TABLE y(a serial, i int GENERATED ALWAYS AS IDENTITY, c int); CREATE SEQUENCE "
+      "z_c_seq",
+      "ALTER TABLE y RENAME TO z; ALTER TABLE z RENAME a TO b; CREATE TABLE y(a serial)",
+      "SELECT pg_get_serial_sequence(t, c) FROM (VALUES ('y', 'a'), ('z', 'b'), ('z', 'i'), ('z', "
+      "'c')) v(t, c)",
+      "SELECT pg_get_serial_sequence('z', 'a')",
+      "DROP TABLE y, z; DROP SEQUENCE z_c_seq",
+  });
+}
+
+TEST(SameStatementsTest, ThePrimaryKeyOfATemporaryTable) {
+  ExpectSame({
+      "CREATE TEMP TABLE keyed(a int, b int, PRIMARY KEY (b, a))",
+      "CREATE TEMP TABLE unkeyed(a int, PRIMARY KEY (b))",
+      "INSERT INTO keyed VALUES (NULL, 1)",
+      "SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = "
+      "'keyed'::regclass AND contype = 'p'",
+  });
+}
+
 TEST(SameStatementsTest, SeveralColumnsFromOneRow) {
   ExpectSame({
       "CREATE TABLE t(id int PRIMARY KEY, a int, b text, c numeric(10,2))",

@@ -160,12 +160,17 @@ absl::Status SerialSequence(const SystemContext& context, Arguments arguments,
     return oid.status();
   }
   const FoundRelation table = FindRelation(context, *oid);
-  const SystemRelation* sequence =
-      !table ? nullptr
-             : table.schema->Find(StrCat(table.relation->name, "_", arguments[1].bytes(), "_seq"));
-  return Return(sequence == nullptr
-                    ? std::string()
-                    : StrCat(QuoteName(table.schema->name()), ".", QuoteName(sequence->name)),
+  if (!table) return Return("", result);
+  const auto column =
+      std::ranges::find(table.relation->columns, arguments[1].bytes(), &SystemColumn::name);
+  if (column == table.relation->columns.end()) {
+    return MakeError(sqlstate::kUndefinedColumn,
+                     StrCat("column \"", arguments[1].bytes(), "\" of relation \"",
+                            table.relation->name, "\" does not exist"));
+  }
+  return Return(column->owned_sequence.empty() ? std::string()
+                                               : StrCat(QuoteName(table.schema->name()), ".",
+                                                        QuoteName(column->owned_sequence)),
                 result);
 }
 

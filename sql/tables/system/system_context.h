@@ -35,6 +35,7 @@ struct SystemColumn {
   bool not_null = false;
   std::string default_expression;  // SQL text; empty: none
   std::string comment;
+  std::string owned_sequence;  // its name; empty: none
 };
 
 // A primary key, a unique constraint or an index. Columns by their number, from 1.
