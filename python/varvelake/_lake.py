@@ -6,6 +6,7 @@ import contextlib
 import dataclasses
 import os
 import subprocess
+import time
 import warnings
 from collections.abc import Sequence
 from datetime import date, timedelta
@@ -29,6 +30,7 @@ AnyLake = TypeVar("AnyLake", bound="Lake")
 
 COMMANDS_OF_ALL_SCHEMAS = ("checkpoint", "promote", "user")
 LONGEST_NAME = 63  # in bytes; SQL cuts a longer one
+LONGEST_RESTART = 10  # of a private server, in seconds
 
 
 class Lake:
@@ -167,7 +169,7 @@ class Lake:
         if (named or "public") not in schemas and not (may_create and (named or not schemas)):
             self._call("log", [], limit=1)  # for the server's error
 
-    def _warn_of_data_path(self) -> None:
+    def _warn_of_files(self) -> None:
         query = ("SELECT value FROM current.ducklake_metadata WHERE key = 'data_path' AND value LIKE '/%'"
                  " AND EXISTS (SELECT 1 FROM current.ducklake_data_file WHERE path_is_relative)")
         for row in self._query(query):
@@ -175,6 +177,8 @@ class Lake:
                 warnings.warn(f"the data path {row['value']} is missing; if it has moved, run('relocate', PATH) "
                               "before you write; a lake with branches or tags needs a link there instead", stacklevel=3)
         for check in rows_of(self._call("doctor", [], format="json").stdout):
+            if check["about"] == "abandoned commit":
+                warnings.warn(f"{check['found']}; {check['what to do']}", stacklevel=3)
             if check["about"] == "ownership" and "is a copy" in check["found"]:
                 warnings.warn("this catalog is a copy, and may share its data path with the original: "
                               "run('relocate', PATH) if you have copied the files too, and run('adopt') once no "
@@ -187,7 +191,15 @@ class Lake:
             options["server"] = self._address.with_search_path().conninfo()
         elif command not in COMMANDS_OF_ALL_SCHEMAS or flags.get("slot") is not None:
             options["metadata_schema"] = self._address.metadata_schema
-        return _program.run(command, arguments, options | flags, self._address.password)
+        deadline = time.monotonic() + LONGEST_RESTART
+        while True:
+            try:
+                return _program.run(command, arguments, options | flags, self._address.password)
+            except Unavailable as error:  # after this one, nothing has been sent
+                if not str(error).startswith("cannot reach @varve/") or time.monotonic() > deadline:
+                    raise
+            time.sleep(0.1)
+            self._check_open()
 
     def _connect(self, data_path: str | None = None) -> DuckDBPyConnection:
         self._check_open()
@@ -230,8 +242,8 @@ class Branch(Lake):
         try:
             is_in_use = any(one._is_in_transaction() for one in handles)
         except NotFound:
-            raise NotFound(f"branch {self.name!r} was merged, dropped, replaced or updated through another call; "
-                           f"after an update, use lake.merge({self.name!r})") from None
+            raise NotFound(f"branch {self.name!r} has expired, or was merged, dropped, replaced or updated through "
+                           f"another call; after an update, use lake.merge({self.name!r})") from None
         if is_in_use:
             raise Refused(f"branch {self.name!r} was not merged: a connection has an uncommitted transaction "
                           "or an unread result; commit it, or close its cursor")
@@ -292,7 +304,7 @@ def open(path: PathName, data_path: PathName | None = None, *, metadata_schema: 
         lake = attached(Lake(Address(server.parameters, metadata_schema), server), data_path)
     if not is_new:
         with contextlib.suppress(Error):  # a damaged lake must open, to be repaired
-            lake._warn_of_data_path()
+            lake._warn_of_files()
     return lake
 
 

@@ -105,6 +105,7 @@ def supervise(listener: socket.socket, command: list[str]) -> None:
         elif not os.read(event.fd, 4096):  # the server has ended under its clients
             selector.unregister(event.fd)
             server.stop()
+            print(f"the server ended with status {server.process.returncode}; restarting it", file=sys.stderr)
             server = Server(*command)
             selector.register(server.output, selectors.EVENT_READ)
 

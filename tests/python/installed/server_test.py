@@ -54,9 +54,9 @@ def test_the_last_close_waits_for_the_server(lake):
 def test_a_killed_server_is_restarted(lake):
     [server] = servers()
     os.kill(server, signal.SIGKILL)
-    wait_until(lambda: set(servers()) - {server})
-    varvelake.open("lake.varve").close()  # returns once it is ready
+    wait_until(lambda: server not in servers())
     assert "main.t: 100 rows" in lake.golden()
+    assert "status -9" in Path("lake.varve.log").read_text()
 
 
 def test_it_is_private(lake):
