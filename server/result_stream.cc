@@ -48,6 +48,11 @@ ResultStream::ResultStream(std::unique_ptr<sql::RunningStatement> running,
     : running_(std::move(running)),
       encoder_(EncodedColumns(running_->columns(), formats), sql::RowFrame::kDataRow, settings) {}
 
+ResultStream::~ResultStream() {
+  // Only a portal has a limit, and its end commits nothing, so this cannot fail.
+  if (is_at_limit_ && running_ != nullptr) running_->Finish().IgnoreError();
+}
+
 absl::StatusOr<ResultStream::Pause> ResultStream::Send(size_t enough, uint64_t* limit,
                                                        std::string* out) {
   switch (running_->delivery()) {
@@ -62,7 +67,8 @@ absl::StatusOr<ResultStream::Pause> ResultStream::Send(size_t enough, uint64_t* 
 absl::StatusOr<ResultStream::Pause> ResultStream::SendRows(size_t enough, uint64_t* limit,
                                                            std::string* out) {
   while (true) {
-    if (*limit == 0) {
+    is_at_limit_ = *limit == 0;
+    if (is_at_limit_) {
       return Pause::kLimit;
     }
     if (out->size() >= enough) {

@@ -28,6 +28,8 @@ class ResultStream {
   // `formats`: none (all text), one for all columns, or one a column.
   ResultStream(std::unique_ptr<sql::RunningStatement> running,
                std::span<const sql::WireFormat> formats, const sql::FormatSettings& settings);
+  // A client may stop at its row limit, and the statement has succeeded all the same.
+  ~ResultStream();
 
   sql::RunningStatement& running() { return *running_; }
   // The stream is of no use afterwards.
@@ -54,6 +56,7 @@ class ResultStream {
   sql::RowEncoder encoder_;
   ColumnBatch batch_;
   size_t next_row_ = 0;  // of the batch
+  bool is_at_limit_ = false;
   std::string copy_data_;
   std::vector<size_t> copy_ends_;
 };

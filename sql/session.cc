@@ -228,6 +228,7 @@ SessionImplementation::Running SessionImplementation::RunGeneral(const Statement
   VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> query,
                          engine->PrepareText(statement->text(), *scope->names));
+  VARVE_RETURN_IF_ERROR(CheckResultType(*statement, query->columns()));
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows,
                          query->Open(scope->parameters, scope->context.is_cancelled));
   return RunRows(std::move(scope), std::move(query), std::move(rows), "SELECT", EndOf(is_last));
@@ -238,7 +239,11 @@ absl::Status SessionImplementation::EndMessage(const absl::Status& outcome) {
   if (state_.transaction == nullptr || state_.is_block) return absl::OkStatus();
   if (!state_.is_failed) return state_.Commit();
   state_.Rollback();
-  return absl::OkStatus();
+  // Without an error, the client would take its changes for committed.
+  return outcome.ok()
+             ? MakeError("40000",
+                         "the transaction was rolled back, because a statement did not finish")
+             : absl::OkStatus();
 }
 
 TransactionStatus SessionImplementation::transaction_status() const {

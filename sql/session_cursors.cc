@@ -69,8 +69,15 @@ Running SessionImplementation::RunPrepared(const PgQuery__Node& node, const Stat
         execute.params[i], types[i], scope.context,
         {.types = scope.statement->parameters(), .values = &scope.parameters}, &values, i));
   }
-  return Start(statement, *static_cast<const ParsedStatement&>(*statement).node(),
-               std::move(values), is_last);
+  // The client knows only the description of the EXECUTE, if any.
+  const auto run =
+      std::make_shared<ParsedStatement>(static_cast<const ParsedStatement&>(*statement));
+  const std::span<const ResultColumn> told = scope.statement->columns();
+  run->Describe({types.begin(), types.end()},
+                scope.statement->returns_rows()
+                    ? std::optional(std::vector(told.begin(), told.end()))
+                    : std::nullopt);
+  return Start(run, *run->node(), std::move(values), is_last);
 }
 
 Running SessionImplementation::RunCursor(const PgQuery__Node& node,

@@ -11,6 +11,8 @@
 #include "sql/session_implementation.h"
 #include "sql/set_config.h"
 #include "sql/syntax/nodes.h"
+#include "sql/values/changed_result.h"
+#include "sql/values/sql_error.h"
 
 namespace varve::sql {
 namespace {
@@ -109,6 +111,24 @@ absl::Status SessionImplementation::Describe(std::vector<Oid> types, ParsedState
   }
   statement->Describe(std::move(types), std::move(columns));
   return absl::OkStatus();
+}
+
+absl::Status SessionImplementation::CheckResultType(const Statement& statement,
+                                                    std::span<const ResultColumn> columns) {
+  const auto are_described = [&](std::span<const ResultColumn> found) {
+    return std::ranges::equal(statement.columns(), found,
+                              [](const ResultColumn& a, const ResultColumn& b) {
+                                return a.name == b.name && a.type.oid == b.type.oid;
+                              });
+  };
+  if (!statement.returns_rows() || are_described(columns)) return absl::OkStatus();
+  // A run may rewrite the statement, so only two descriptions are sure to be comparable.
+  ParsedStatement again = static_cast<const ParsedStatement&>(statement);
+  if (again.node() != nullptr) {
+    VARVE_RETURN_IF_ERROR(Describe({again.parameters().begin(), again.parameters().end()}, &again));
+    if (are_described(again.columns())) return absl::OkStatus();
+  }
+  return MakeError(sqlstate::kFeatureNotSupported, std::string(kChangedResultMessage));
 }
 
 }  // namespace varve::sql

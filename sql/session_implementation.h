@@ -117,6 +117,8 @@ class SessionImplementation : public Session {
   Running RunGeneral(const StatementRef& statement, bool is_last);
 
   absl::Status Describe(std::vector<Oid> types, ParsedStatement* statement);
+  // 0A000: a definition has changed since it was described, so the client would misread `columns`.
+  absl::Status CheckResultType(const Statement& statement, std::span<const ResultColumn> columns);
 
   SessionState state_;
   BoundPortals* portals_ = nullptr;  // null: there are none

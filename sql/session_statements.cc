@@ -209,6 +209,7 @@ Running SessionImplementation::RunSelect(const PgQuery__SelectStmt& select,
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> query,
                          PlanQuery(select, scope->context, scope->statement->parameters(),
                                    statement.KeptJoinOf(select)));
+  VARVE_RETURN_IF_ERROR(CheckResultType(statement, query->columns()));
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows, OpenResult(*query, *scope));
   if (!key.empty() && !scope->names->has_found_others()) {
     rows = KeepWhileReading(std::move(rows), {query->columns().begin(), query->columns().end()},
@@ -232,6 +233,7 @@ Running SessionImplementation::Modify(const PgQuery__Node& node,
                            : is_update ? "UPDATE "
                                        : "DELETE ",
                            result.rows);
+  VARVE_RETURN_IF_ERROR(CheckResultType(*scope->statement, result.columns));
   if (result.columns.empty()) return RunNothing(std::move(tag), EndOf(is_last));
   return RunStoredRows(std::move(result.columns), std::move(result.returned), std::move(tag),
                        EndOf(is_last));

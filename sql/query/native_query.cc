@@ -12,7 +12,6 @@
 #include "sql/query/expression.h"
 #include "sql/query/native_plan.h"
 #include "sql/query/snapshot_lookup.h"
-#include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/scalar_function.h"
 #include "sql/tables/scan_conditions.h"
@@ -30,15 +29,6 @@ bool IsOrderedAsStored(const PgType& type) {
   const PgTypeInfo* info = FindPgType(type.oid);
   return info != nullptr && (info->value_type.has_value() || info->category == 'S') &&
          type.oid != kJsonOid && type.oid != kIntervalOid && !HasSortKey(type.oid);
-}
-
-// A scan evaluates an expression without columns once, not for each row.
-bool CallsVolatileFunction(const PgQuery__Node& node) {
-  return AnyMessage<PgQuery__FuncCall>(
-      node.base, pg_query__func_call__descriptor, [](const PgQuery__FuncCall& call) {
-        return std::ranges::count(FindScalarFunctions(FunctionOf(call)), Volatility::kVolatile,
-                                  &ScalarFunction::volatility) > 0;
-      });
 }
 
 class Planner {
@@ -135,7 +125,7 @@ class Planner {
   PgQuery__Node* ReplaceSubquery(PgQuery__Node* node, bool* is_taken) {
     if (node->node_case != PG_QUERY__NODE__NODE_SUB_LINK) return node;
     if (node->sub_link->sub_link_type != PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK ||
-        std::ranges::count(plan_->parameters, kNoType) > 0 || CallsVolatileFunction(*node)) {
+        std::ranges::count(plan_->parameters, kNoType) > 0 || IsVolatile(*node)) {
       *is_taken = false;
       return node;
     }
@@ -251,7 +241,7 @@ class Planner {
         value.type_cast->arg->node_case == PG_QUERY__NODE__NODE_COLUMN_REF) {
       return TakeCast(*value.type_cast, std::move(name));
     }
-    if (plan_->table != nullptr && CallsVolatileFunction(value)) return false;
+    if (plan_->table != nullptr && IsVolatile(value)) return false;
     InferFromCast(value);
     bool has_native_subquery = true;
     const PgQuery__Node* const expression = ReplaceSubquery(target.val, &has_native_subquery);

@@ -53,6 +53,20 @@ REFLECT = """
 class SqlAlchemyTest(unittest.TestCase):
     maxDiff = None
 
+    def test_asyncpg_prepares_again_after_a_column_has_changed(self):
+        varve = self.enterContext(Server())
+        self.assertEqual(run_python("libraries", f"""
+            import asyncio, asyncpg
+
+            async def insert_twice():
+                session = await asyncpg.connect("postgresql://me@127.0.0.1:{varve.port}/lake")
+                for change in "CREATE TABLE t (a int, v int)", "ALTER TABLE t DROP v, ADD v real DEFAULT 1.5":
+                    await session.execute(change)
+                    value = await session.fetchval("INSERT INTO t (a) VALUES (1) RETURNING v")
+                return [value, await session.fetchval("SELECT count(*) FROM t")]
+
+            result = asyncio.run(insert_twice())"""), [1.5, 2])
+
     def test_reflection_agrees_with_postgresql(self):
         varve = self.enterContext(Server())
         varve.folder.chmod(0o755)

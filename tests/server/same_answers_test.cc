@@ -80,6 +80,19 @@ const std::vector<Case>& Cases() {
         ParseMessage("", "VALUES (1), (2), (3)") + BindMessage("p", "") + ExecuteMessage("p", 1) +
             CloseMessage('P', "p") + sync,
         select}},
+      {"changes whose rows are not all fetched",
+       {QueryMessage("CREATE TEMP TABLE kept (a int)"),
+        ParseMessage("i", "INSERT INTO kept VALUES (1), (2) RETURNING a") + BindMessage("", "i") +
+            ExecuteMessage("", 1) + sync,
+        QueryMessage("BEGIN"), BindMessage("", "i") + ExecuteMessage("", 2) + sync,
+        ParseMessage("", "SHOW client_encoding") + BindMessage("", "") + ExecuteMessage("", 1) +
+            sync,
+        QueryMessage("COMMIT"),
+        BindMessage("", "i") + ExecuteMessage("", 1) + BindMessage("", "no") + sync,
+        QueryMessage("SELECT count(*) FROM kept")}},
+      {"rows without columns",
+       {ParseMessage("", "SELECT") + BindMessage("", "") + DescribeMessage('P', "") +
+        ExecuteMessage("") + sync}},
       {"a portal outlives no transaction",
        {ParseMessage("", "SELECT 1") + BindMessage("p", "") + sync, ExecuteMessage("p") + sync}},
       {"COPY out",

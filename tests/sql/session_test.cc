@@ -227,6 +227,36 @@ TEST_F(SessionTest, AStatementNeverReadsItsOwnChanges) {
   EXPECT_THAT(Run("TABLE m ORDER BY a"), ElementsAre("1", "2", "SELECT 2"));
 }
 
+TEST_F(SessionTest, APreparedStatementFailsOnceItsResultHasOtherColumns) {
+  for (const char* text :
+       {"SELECT * FROM m", "FROM m", "INSERT INTO m (a) VALUES (1) RETURNING *", "EXECUTE reads",
+        "WITH i AS (INSERT INTO m (a) VALUES (1) RETURNING *) TABLE i"}) {
+    for (const char* change : {"ADD c int", "DROP b, ADD b real", "RENAME b TO c"}) {
+      Run("CREATE TABLE m (a int, b int); PREPARE reads AS TABLE m");
+      const absl::StatusOr<StatementRef> statement = session_->Prepare(text, {});
+      ASSERT_TRUE(statement.ok()) << statement.status();
+      Run(StrCat("ALTER TABLE m ", change));
+      EXPECT_EQ(SqlErrorOf(session_->Execute(*statement, Row(), /*is_last=*/true).status()).message,
+                "cached plan must not change result type")
+          << text << change;
+      EXPECT_EQ(SqlErrorOf(session_->EndMessage(absl::OkStatus())).state, "40000");
+      EXPECT_THAT(Run("EXECUTE reads"), ElementsAre("SELECT 0"));
+      Run("DROP TABLE m; DEALLOCATE reads");
+    }
+  }
+}
+
+TEST_F(SessionTest, CurrvalNeverGivesTheNumberOfAnotherRow) {
+  Run("CREATE SEQUENCE s; CREATE SEQUENCE other; SELECT nextval('other')");
+  for (const char* call : {"currval('public.S')", "lastval()"}) {
+    EXPECT_THAT(Run(StrCat("SELECT nextval('s'), ", call, " FROM generate_series(1, 2)")),
+                ElementsAre(StartsWith("ERROR 0A000")));
+  }
+  EXPECT_THAT(Run("SELECT n, n, currval('other') FROM (SELECT nextval('s') n FROM "
+                  "generate_series(1, 2)) x"),
+              ElementsAre("1|1|1", "2|2|1", "SELECT 2"));
+}
+
 TEST_F(SessionTest, RowsNeedNoColumns) {
   Run("CREATE TEMP TABLE mine (a int); PREPARE reads AS SELECT; PREPARE writes AS DELETE FROM "
       "mine");
