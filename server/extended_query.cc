@@ -11,6 +11,7 @@
 #include "server/conversation.h"
 #include "server/message_reader.h"
 #include "server/replies.h"
+#include "sql/opens_at_bind.h"
 
 namespace varve {
 namespace {
@@ -92,6 +93,13 @@ absl::Status Conversation::HandleBind(std::string_view body) {
                           StrCat("cursor \"", portal_name, "\" already exists"));
   }
   VARVE_RETURN_IF_ERROR(portals_.AddPortal(portal_name, std::move(portal)));
+  // An unnamed portal does not outlast the next statement.
+  if (!portal_name.empty() && prepared->statement != nullptr &&
+      sql::OpensAtBind(*prepared->statement)) {
+    VARVE_ASSIGN_OR_RETURN(portal_, portals_.FindPortal(portal_name));
+    row_limit_ = 0;  // FinishStatement answers
+    return Start(portal_->statement, std::move(portal_->parameters), /*is_last=*/false);
+  }
   AppendBare('2', out_);
   return absl::OkStatus();
 }

@@ -90,6 +90,16 @@ const std::vector<Case>& Cases() {
         QueryMessage("COMMIT"),
         BindMessage("", "i") + ExecuteMessage("", 1) + BindMessage("", "no") + sync,
         QueryMessage("SELECT count(*) FROM kept")}},
+      {"a portal sees the rows of its Bind",
+       {QueryMessage(
+            "BEGIN; CREATE TABLE bound AS SELECT 1 AS a; CREATE TEMP TABLE mine AS SELECT 2 AS a"),
+        ParseMessage("", "SELECT a FROM bound") + BindMessage("scan", "") +
+            ParseMessage("", "SELECT a FROM mine") + BindMessage("temporary", "") +
+            ParseMessage("", "SELECT a % 5, count(*) FROM bound GROUP BY 1") +
+            BindMessage("general", "") + sync,
+        QueryMessage("UPDATE bound SET a = 3; DELETE FROM mine"),
+        ExecuteMessage("scan") + ExecuteMessage("temporary") + ExecuteMessage("general", 5) + sync,
+        QueryMessage("ROLLBACK")}},
       {"rows without columns",
        {ParseMessage("", "SELECT") + BindMessage("", "") + DescribeMessage('P', "") +
         ExecuteMessage("") + sync}},
