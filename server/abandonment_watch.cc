@@ -194,6 +194,7 @@ absl::Status AbandonmentWatch::Check(Catalog* catalog, const CommitsInDoubt::Che
   auto& doubts = catalog->listener<CommitsInDoubt>();
   const absl::StatusOr<std::optional<Abandonment>> checked =
       CheckAbandonment(catalog, check.snapshot, Probe(), check.may_be_unanswered);
+  if (is_cancelled_()) return absl::OkStatus();  // it stays in doubt for the next start
   if (!checked.ok()) {
     doubts.NoteCheckFailed(check);
     return checked.status();
