@@ -285,6 +285,8 @@ def run(plan, tally, environment=None, effort=Effort(), flags=SERVER_FLAGS):
                 if name != "shared_log":
                     take_step(world, name, random.Random(seed), tally)
             world.copy_servers.close()
+            if world.copies:  # until then, their files are spared
+                world.lakes[0].varve("adopt")
             if world.moments:
                 end_recovery_period(world)
             for lake in reversed(world.lakes):

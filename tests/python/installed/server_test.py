@@ -59,6 +59,16 @@ def test_a_killed_server_is_restarted(lake):
     assert "status -9" in Path("lake.varve.log").read_text()
 
 
+def test_a_commit_that_has_lost_its_file_warns(lake):
+    before = set(Path().rglob("*.parquet"))
+    lake.duckdb().sql("INSERT INTO t FROM range(50)")
+    lake.close()
+    [written] = set(Path().rglob("*.parquet")) - before
+    written.unlink()
+    with pytest.warns(UserWarning, match="varve retract 2"):
+        varvelake.open("lake.varve").close()
+
+
 def test_it_is_private(lake):
     [server] = servers()
     assert f"pid={server}," in subprocess.check_output(["ss", "--unix", "-lp"], text=True)
