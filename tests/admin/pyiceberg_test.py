@@ -29,8 +29,9 @@ class PyIcebergTest(IcebergTest):
         return sorted(row["i"] for row in self.engine.rows(**scan))
 
     def assert_agrees(self, client):
-        for snapshot in self.open(client.login.get("lake", "lake")):
-            self.assertEqual(self.read(snapshot=snapshot), client.read(snapshot), f"at {snapshot}, seed {SEED}")
+        self.open(client.login.get("lake", "lake"))
+        for one in self.engine.history():
+            self.assertEqual(self.read(snapshot=one["id"]), client.read(one["lake"]), f"at {one}, seed {SEED}")
         rows = client.read()
         self.assertEqual((self.read(), self.engine.count()), (rows, len(rows)))
         for value in rows[:1] + rows[-1:]:
@@ -43,7 +44,7 @@ class PyIcebergTest(IcebergTest):
             self.do("insert", 4, inlined=True)
             self.do("delete", set(rng.sample(self.client.read(), 3)), how)
             self.assert_agrees(self.client)
-        self.assertEqual(len(self.open()), 11)
+        self.assertEqual(len({one["lake"] for one in self.engine.history()}), 11)
         self.apply()
         self.assert_agrees(self.client)
 
