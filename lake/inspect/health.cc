@@ -123,8 +123,7 @@ HealthCheck CheckPins(const ReadView& view, absl::Time now) {
               StrCat("if it is not needed any more: varve unpin ", name)};
     }
   }
-  return {"pins", Health::kGood,
-          StrCat(pins.size(), pins.size() == 1 ? " pin or lease" : " pins and leases"), ""};
+  return {"pins", Health::kGood, StrCat(pins.size(), " pins and leases"), ""};
 }
 
 }  // namespace
