@@ -181,6 +181,8 @@ class LargeTableTest(unittest.TestCase):
                 cls.theirs.connection.cursor().copy_expert(
                     f"COPY ducklake_{name} ({file.readline()}) FROM STDIN (FORMAT csv, NULL '{NULL}')", file)
         assert cls.theirs("CREATE INDEX ON ducklake_file_column_stats (column_id, data_file_id); ANALYZE") == []
+        # It misjudges the rows of materialized queries, and then loops over them for minutes.
+        assert cls.theirs("SET enable_nestloop = off; SET jit = off") == []
 
     def both(self, statements):
         self.assertEqual((self.ours(statements), self.theirs(statements)), ([], []), self.ours.error)
