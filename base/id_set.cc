@@ -7,6 +7,8 @@
 namespace varve {
 namespace {
 
+constexpr auto kSameRow = [](size_t place) { return static_cast<uint32_t>(place); };
+
 // Whether 64 rows from `place` on follow each other, and so do their ids, from a multiple of 64 on.
 template <typename RowAt>
 bool HasWholeWord(std::span<const int64_t> ids, RowAt row_at, size_t place) {
@@ -42,6 +44,11 @@ void IdSet::Add(std::span<const int64_t> ids) {
     while (i < ids.size() && ids[i] >> kBitsOfBlock == number) {
       const int64_t first = ids[i];
       uint64_t word = 0;
+      if (i + 64 <= ids.size() && HasWholeWord(ids, kSameRow, i)) {
+        PrefetchAhead(ids.subspan(i));
+        word = ~word;
+        i += 64;
+      }
       for (; i < ids.size() && (ids[i] | 63) == (first | 63); ++i) word |= BitOf(ids[i]);
       block[WordOf(first)] |= word;
     }
@@ -92,8 +99,7 @@ size_t IdSet::Filter(std::span<const int64_t> ids, std::span<uint32_t> rows) con
 
 size_t IdSet::Find(std::span<const int64_t> ids, std::span<uint32_t> rows) const {
   assert(rows.size() >= ids.size());
-  return FindAmong(
-      ids, [](size_t i) { return static_cast<uint32_t>(i); }, rows.first(ids.size()));
+  return FindAmong(ids, kSameRow, rows.first(ids.size()));
 }
 
 }  // namespace varve

@@ -24,17 +24,16 @@ constexpr size_t kTakenWhole = 64;
 // Rows are copied range by range where the ranges have so many of them on average.
 constexpr size_t kLongRange = 8;
 
-// The terms that rows within the request's range can still fail.
-Predicate BeyondKeyPrefix(const ScanRequest& request) {
+// Whether every row within the request's range satisfies the term.
+bool IsImpliedByKeyPrefix(const Term& term, const ScanRequest& request) {
   const std::vector<Datum>& prefix = request.options.key_prefix;
-  std::vector<Term> terms = request.options.predicate.terms();
   for (size_t i = 0; i < prefix.size() && !prefix[i].is_null(); ++i) {
-    std::erase_if(terms, [&](const Term& term) {
-      return term.column == request.relation->handle[i] && term.op == Comparison::kEqual &&
-             prefix[i].physical() == PhysicalType::kInt64 && term.constants[0] == prefix[i];
-    });
+    if (term.column == request.relation->handle[i] && term.op == Comparison::kEqual &&
+        prefix[i].physical() == PhysicalType::kInt64 && term.constants[0] == prefix[i]) {
+      return true;
+    }
   }
-  return Predicate(std::move(terms));
+  return false;
 }
 
 }  // namespace
@@ -42,9 +41,15 @@ Predicate BeyondKeyPrefix(const ScanRequest& request) {
 TieredScan::TieredScan(ReadView view, ScanRequest request)
     : view_(std::move(view)),
       request_(std::move(request)),
-      pack_predicate_(BeyondKeyPrefix(request_)),
       remaining_(request_.options.limit.value_or(std::numeric_limits<uint64_t>::max())) {
   const RelationSchema& relation = *request_.relation;
+  const std::vector<Term>& terms = request_.options.predicate.terms();
+  for (size_t i = 0; i < terms.size(); ++i) {
+    if (IsImpliedByKeyPrefix(terms[i], request_)) continue;
+    pack_terms_.push_back({.number = i, .alone = Predicate(std::vector(1, terms[i]))});
+    lists_keys_ |= terms[i].op == Comparison::kIn && !relation.handle.empty() &&
+                   terms[i].column == relation.handle.back();
+  }
   if (relation.versioning == Versioning::kViaParent) {
     parents_.emplace(view_, request_);
     const std::vector<size_t>& handle = relation.handle;
@@ -148,19 +153,20 @@ absl::Status TieredScan::ReadSlot(size_t slot, bool whole) {
   return run_.pack->ReadColumn(slot, chosen_, &pack_columns_.mutable_column(slot));
 }
 
-// Applies the predicate to the chosen rows of the pack, reading the columns it needs.
-absl::Status TieredScan::FilterPack() {
-  if (pack_predicate_.empty() || chosen_.empty() || run_.pack->bounds().all_match) {
-    return absl::OkStatus();
+// Applies the terms that the pack's statistics leave open to its chosen rows.
+absl::Status TieredScan::FilterPack(bool whole) {
+  for (const PackTerm& term : pack_terms_) {
+    if (!chosen_.empty() && !run_.pack->bounds().Proves(term.number))
+      VARVE_RETURN_IF_ERROR(FilterPackBy(term.alone, whole));
   }
-  const std::vector<Term>& terms = pack_predicate_.terms();
-  const bool whole = TakesWholeColumns() || parents_.has_value();  // which choose again
-  for (const Term& term : terms) {
-    VARVE_RETURN_IF_ERROR(ReadSlot(request_.slot_of[term.column], whole));
-  }
+  return absl::OkStatus();
+}
+
+absl::Status TieredScan::FilterPackBy(const Predicate& term, bool whole) {
+  VARVE_RETURN_IF_ERROR(ReadSlot(request_.slot_of[term.terms().front().column], whole));
   if (whole) {
     positions_.assign(chosen_.begin(), chosen_.end());
-    positions_.resize(pack_predicate_.Filter(pack_columns_, request_.slot_of, positions_));
+    positions_.resize(term.Filter(pack_columns_, request_.slot_of, positions_));
     if (positions_.size() < chosen_.size()) {
       chosen_rows_.swap(positions_);
       chosen_ = chosen_rows_;
@@ -169,7 +175,7 @@ absl::Status TieredScan::FilterPack() {
   }
   positions_.resize(chosen_.size());
   std::iota(positions_.begin(), positions_.end(), uint32_t{0});
-  positions_.resize(pack_predicate_.Filter(pack_columns_, request_.slot_of, positions_));
+  positions_.resize(term.Filter(pack_columns_, request_.slot_of, positions_));
   if (positions_.size() < chosen_.size()) {
     for (size_t slot = 0; slot < slot_rows_.size(); ++slot) {
       if (slot_rows_[slot] == SlotRows::kChosen) {
@@ -185,27 +191,51 @@ absl::Status TieredScan::FilterPack() {
   return absl::OkStatus();
 }
 
-absl::Status TieredScan::ChooseFromPack() {
+std::span<const uint32_t> TieredScan::FirstRows(size_t count) {
+  if (all_rows_.size() < count) {
+    all_rows_.resize(count);
+    std::iota(all_rows_.begin(), all_rows_.end(), uint32_t{0});
+  }
+  return std::span(all_rows_).first(count);
+}
+
+// A list of keys leaves few rows, so only their versions are looked at.
+absl::Status TieredScan::ChooseListedRows() {
+  VARVE_ASSIGN_OR_RETURN(const ColumnarPack::Rows range, run_.pack->RowsInRange());
+  chosen_ = FirstRows(range.to).subspan(range.from);
+  VARVE_RETURN_IF_ERROR(FilterPack(/*whole=*/true));
+  if (chosen_.empty()) return absl::OkStatus();
+  positions_.assign(chosen_.begin(), chosen_.end());
+  VARVE_RETURN_IF_ERROR(run_.pack->KeepVisible(&positions_));
+  chosen_rows_.swap(positions_);
+  chosen_ = chosen_rows_;
+  return absl::OkStatus();
+}
+
+absl::Status TieredScan::ChooseMatchingRows() {
   ColumnarPack& pack = *run_.pack;
   const PackBounds& bounds = pack.bounds();
-  pack_columns_.Reset(types_);
-  slot_rows_.assign(types_.size(), SlotRows::kNone);
   if (run_.rows.has_value()) {  // the merger counts it
     chosen_ = *run_.rows;
   } else if (bounds.rejection.has_value()) {
     ++counters_.packs.packs_normal;
     ++counters_.packs.rejected[static_cast<size_t>(*bounds.rejection)];
+    if (lists_keys_) return ChooseListedRows();
     VARVE_ASSIGN_OR_RETURN(chosen_, pack.VisibleRows());
   } else {
     ++counters_.packs.packs_clean;
     counters_.packs.clean_rows += bounds.rows;
     counters_.packs.mvcc_bytes_avoided += bounds.mvcc_bytes;
-    for (auto row = static_cast<uint32_t>(all_rows_.size()); row < bounds.rows; ++row) {
-      all_rows_.push_back(row);
-    }
-    chosen_ = std::span(all_rows_).first(bounds.rows);
+    chosen_ = FirstRows(bounds.rows);
   }
-  VARVE_RETURN_IF_ERROR(FilterPack());
+  return FilterPack(/*whole=*/TakesWholeColumns() || parents_.has_value());  // which choose again
+}
+
+absl::Status TieredScan::ChooseFromPack() {
+  ColumnarPack& pack = *run_.pack;
+  pack_columns_.Reset(types_);
+  slot_rows_.assign(types_.size(), SlotRows::kNone);
+  VARVE_RETURN_IF_ERROR(ChooseMatchingRows());
   if (parents_.has_value() && !chosen_.empty()) {
     for (const ParentColumn& column : parent_columns_) {
       VARVE_RETURN_IF_ERROR(ReadSlot(column.slot, /*whole=*/true));

@@ -60,7 +60,11 @@ class TieredScan : public RowScan {
   absl::Status ChooseFromBlock(const VersionBlock& block, size_t from, size_t to);
   absl::Status ChooseFromPack();
   absl::Status ChooseByParents(const ColumnBatch& columns);
-  absl::Status FilterPack();
+  absl::Status ChooseMatchingRows();
+  absl::Status ChooseListedRows();
+  absl::Status FilterPack(bool whole);
+  absl::Status FilterPackBy(const Predicate& term, bool whole);
+  std::span<const uint32_t> FirstRows(size_t count);
   bool TakesWholeColumns() const;
   absl::Status ReadSlot(size_t slot, bool whole);
   // Whether the pack can be handed on without a copy.
@@ -75,8 +79,13 @@ class TieredScan : public RowScan {
   void FinishStats();
 
   ReadView view_;
-  ScanRequest request_;       // that was passed, with the columns of parents_
-  Predicate pack_predicate_;  // without the terms that the range implies
+  ScanRequest request_;  // that was passed, with the columns of parents_
+  struct PackTerm {
+    size_t number = 0;  // in the request's predicate
+    Predicate alone;
+  };
+  std::vector<PackTerm> pack_terms_;  // without those that the range implies
+  bool lists_keys_ = false;           // one of them is an IN of the handle's last column
   std::optional<ParentVisibility> parents_;
   // The columns that hold the parent's handle: where they stand in the row's, and in
   // request_.columns.

@@ -145,6 +145,17 @@ void ColumnarPack::DropHidden() {
   selection_.resize(count);
 }
 
+absl::Status ColumnarPack::KeepVisible(std::vector<uint32_t>* rows) {
+  VARVE_ASSIGN_OR_RETURN(const Intervals intervals, ReadIntervals());
+  std::erase_if(*rows, [&](uint32_t row) {
+    if (versions_->is_null(row) || std::ranges::binary_search(hidden_, row)) return true;
+    return request_.by_interval()
+               ? !IsVisible(intervals.begin(row), intervals.end(row), *request_.at)
+               : request_.IsLeftOut(intervals.begin(row), intervals.end(row));
+  });
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::span<const uint32_t>> ColumnarPack::VisibleRows() {
   if (!num_visible_.has_value()) {
     VARVE_ASSIGN_OR_RETURN(const Rows range, RowsInRange());

@@ -6,6 +6,7 @@
 // Thread-safety: one thread. Ownership: belongs to its source.
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -51,8 +52,10 @@ struct PackBounds {
   // Why it cannot be read clean; nullopt: every row of it is a row of the answer, as far as
   // snapshot and range go.
   std::optional<CleanReadRejection> rejection;
-  bool all_match = false;  // its statistics prove the predicate for every row
+  std::bitset<64> proven_terms;  // of the predicate, by number
 
+  // Whether its statistics prove that term for every row.
+  bool Proves(size_t term) const { return term < proven_terms.size() && proven_terms[term]; }
   bool IsWithin(const HandleRange& range) const;
 };
 
@@ -97,6 +100,8 @@ class ColumnarPack {
 
   // The rows that are rows of the answer as far as snapshot and range go: ascending numbers.
   absl::StatusOr<std::span<const uint32_t>> VisibleRows();
+  // Removes those that VisibleRows would not give. Requires: they lie in the range.
+  absl::Status KeepVisible(std::vector<uint32_t>* rows);
   // Its rows that lie in the range: [from, to).
   struct Rows {
     size_t from = 0;

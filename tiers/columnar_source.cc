@@ -145,11 +145,13 @@ bool ColumnarSource::IsSkipped(size_t pack) const {
   });
 }
 
-bool ColumnarSource::DoAllMatch(size_t pack) const {
-  return IsL2() && std::ranges::all_of(request_.options.predicate.terms(), [&](const Term& term) {
-           const std::optional<PackMinMax> values = MinMaxOfColumn(term.column, pack);
-           return values.has_value() && MustMatch(term, *values);
-         });
+void ColumnarSource::FindProvenTerms(size_t pack, PackBounds* bounds) const {
+  if (!IsL2()) return;
+  const std::vector<Term>& terms = request_.options.predicate.terms();
+  for (size_t i = 0; i < std::min(terms.size(), bounds->proven_terms.size()); ++i) {
+    const std::optional<PackMinMax> values = MinMaxOfColumn(terms[i].column, pack);
+    bounds->proven_terms[i] = values.has_value() && MustMatch(terms[i], *values);
+  }
 }
 
 std::optional<PackMinMax> ColumnarSource::MinMaxOfColumn(size_t of_relation, size_t pack) const {
@@ -272,7 +274,7 @@ absl::StatusOr<ColumnarPack*> ColumnarSource::NextPack() {
       }
       PackBounds bounds = BoundsOf(pack);
       bounds.rejection = Judge(pack);
-      bounds.all_match = DoAllMatch(pack);
+      FindProvenTerms(pack, &bounds);
       pack_.MoveTo(reader_.get(), pack, &stretch.range, std::move(bounds));
       const bool has_missed_cache = options_.cache == nullptr || counters_.reads.reads > 0;
       if (request_.read_ahead && has_missed_cache && pack >= read_ahead_end_) {

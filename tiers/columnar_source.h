@@ -54,7 +54,7 @@ class ColumnarSource : public VersionSource {
   // them.
   const PackSnapshotBounds* TrustedBounds(size_t pack) const;
   bool IsSkipped(size_t pack) const;
-  bool DoAllMatch(size_t pack) const;
+  void FindProvenTerms(size_t pack, PackBounds* bounds) const;
   // nullopt: the file does not say.
   std::optional<PackMinMax> MinMaxOfColumn(size_t of_relation, size_t pack) const;
   std::optional<CleanReadRejection> Judge(size_t pack) const;
