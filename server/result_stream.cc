@@ -46,6 +46,7 @@ ResultStream::ResultStream(std::unique_ptr<sql::RunningStatement> running,
                            std::span<const sql::WireFormat> formats,
                            const sql::FormatSettings& settings)
     : running_(std::move(running)),
+      is_copy_framed_(running_->FrameCopyData()),
       encoder_(EncodedColumns(running_->columns(), formats), sql::RowFrame::kDataRow, settings) {}
 
 ResultStream::~ResultStream() {
@@ -112,8 +113,10 @@ absl::StatusOr<ResultStream::Pause> ResultStream::SendCopyData(size_t enough, st
   while (out->size() < enough) {
     copy_data_.clear();
     copy_ends_.clear();
-    VARVE_ASSIGN_OR_RETURN(const bool has_rows, running_->NextCopyData(&copy_data_, &copy_ends_));
-    AppendCopyMessages(copy_data_, copy_ends_, out);
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_rows,
+        running_->NextCopyData(is_copy_framed_ ? out : &copy_data_, &copy_ends_));
+    if (!is_copy_framed_) AppendCopyMessages(copy_data_, copy_ends_, out);
     if (!has_rows) {
       return Pause::kEnd;
     }

@@ -53,6 +53,7 @@ class ResultStream {
   void AppendRows(uint64_t* limit, std::string* out);
 
   std::unique_ptr<sql::RunningStatement> running_;
+  bool is_copy_framed_;
   sql::RowEncoder encoder_;
   ColumnBatch batch_;
   size_t next_row_ = 0;  // of the batch

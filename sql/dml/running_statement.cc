@@ -1,6 +1,7 @@
 #include "sql/dml/running_statement.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <utility>
 
@@ -129,13 +130,19 @@ class CopyOut : public Rows {
           std::unique_ptr<GeneralQuery> query, std::unique_ptr<BatchReader> rows,
           const CopyOptions& options, StatementEnd end)
       : Rows(columns, nullptr, std::move(query), std::move(rows), "COPY", std::move(end)),
-        is_binary_(options.format == CopyFormat::kBinary),
+        options_(options),
         writer_(CopyColumnsOf(columns), options, scope->format) {
     scope_ = std::move(scope);
   }
 
   Delivery delivery() const override { return Delivery::kCopyOut; }
-  bool is_binary_copy() const override { return is_binary_; }
+  bool is_binary_copy() const override { return options_.format == CopyFormat::kBinary; }
+
+  bool FrameCopyData() override {
+    assert(count_ == 0 && !is_done_);
+    writer_ = CopyWriter(CopyColumnsOf(columns()), options_, scope_->format, /*framed=*/true);
+    return true;
+  }
 
   absl::StatusOr<bool> NextCopyData(std::string* bytes, std::vector<size_t>* ends) override {
     if (is_done_) return false;
@@ -163,7 +170,7 @@ class CopyOut : public Rows {
   // Few enough to stay in the processor's cache while they are encoded and put into messages.
   static constexpr size_t kMostRows = 512;
 
-  bool is_binary_;
+  CopyOptions options_;
   CopyWriter writer_;
   ColumnBatch batch_;
   size_t next_row_ = 0;  // of the batch

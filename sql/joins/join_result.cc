@@ -4,6 +4,7 @@
 #include <cassert>
 #include <utility>
 
+#include "base/same_marks.h"
 #include "sql/joins/radix_sort.h"
 
 namespace varve::sql {
@@ -15,10 +16,6 @@ constexpr size_t kMostSharedRows = 8192;
 // Sorted rows are gathered from all parts at once, and a visit to a part has its own cost.
 constexpr size_t kGatheredRowsPerPart = 256;
 constexpr size_t kMostGatheredRows = 16'384;
-
-bool AreAllSame(std::span<const uint8_t> marks) {
-  return std::equal(marks.begin() + 1, marks.end(), marks.begin());
-}
 
 ColumnShape ShapeOf(const ColumnVector& column) {
   assert(column.size() > 0);

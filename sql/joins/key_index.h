@@ -21,7 +21,7 @@ inline int64_t HashWithKey(int64_t hash, int64_t key) {
 
 class KeyIndex {
  public:
-  static constexpr size_t kMostBytesPerRow = 16;
+  static constexpr size_t kMostBytesPerRow = 28;  // while it is sorted
 
   KeyIndex() = default;
   // Requires: there is a key; all are integers, of one size.

@@ -49,6 +49,8 @@ class RunningStatement {
   // kCopyOut: appends rows as they go over the wire and where each ends in `bytes`; false at the
   // end.
   virtual absl::StatusOr<bool> NextCopyData(std::string* bytes, std::vector<size_t>* ends) = 0;
+  // Before the first NextCopyData: makes that append whole CopyData messages. false: it cannot.
+  virtual bool FrameCopyData() { return false; }
   // kCopyOut, kCopyIn: whether the format is binary; its columns are columns().
   virtual bool is_binary_copy() const = 0;
   // kCopyIn: takes bytes, cut anywhere.

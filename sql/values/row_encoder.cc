@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/int128.h"
+#include "base/same_marks.h"
 #include "sql/values/character_value.h"
 #include "sql/values/wire_epoch.h"
 
@@ -23,6 +24,9 @@ constexpr auto kAllPlaces = [] {
   std::iota(places.begin(), places.end(), 0);
   return places;
 }();
+
+// To compare so many NULL marks takes about as long as to look one up.
+constexpr size_t kMarksPerRow = 32;
 
 constexpr size_t kLengthBytes = 4;
 constexpr size_t kMaxDigits = 20;
@@ -115,11 +119,10 @@ size_t RowEncoder::WidthOf(Way way) {
 }
 
 void RowEncoder::FindPresent(const ColumnVector& values, std::span<const uint32_t> rows,
-                             Column* column) const {
+                             Column* column) {
   const uint8_t* const nulls = values.nulls().data();
-  if (const uint8_t* const first = nulls + rows.front();
-      rows.data() == consecutive_.data() && std::equal(first + 1, first + rows.size(), first)) {
-    column->present = std::span(kAllPlaces).first(*first == 0 ? rows.size() : 0);
+  if (column->has_same_marks) {
+    column->present = std::span(kAllPlaces).first(nulls[rows.front()] == 0 ? rows.size() : 0);
     return;
   }
   column->places.resize(rows.size());
@@ -243,6 +246,11 @@ void RowEncoder::Append(const ColumnBatch& batch, std::string* out, std::vector<
 
 void RowEncoder::Append(const ColumnBatch& batch, size_t first, size_t count, std::string* out,
                         std::vector<size_t>* ends) {
+  for (size_t i = 0; i < columns_.size() && count > 0; ++i) {
+    std::span<const uint8_t> marks = batch.source_column(i).nulls();
+    if (batch.selection().empty()) marks = marks.subspan(first, count);
+    columns_[i].has_same_marks = marks.size() <= count * kMarksPerRow && AreAllSame(marks);
+  }
   for (size_t done = 0; done < count; done += kRowsAtOnce) {
     const size_t rows = std::min(kRowsAtOnce, count - done);
     if (batch.selection().empty()) {

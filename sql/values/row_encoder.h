@@ -60,6 +60,7 @@ class RowEncoder {
   struct Column {
     EncodedColumn column;
     Way way = Way::kFormat;
+    bool has_same_marks = false;  // all rows of this Append are known to be NULL, or none
     // Of the rows at hand: the places of those with a value, and for a way without a fixed width,
     // their bytes.
     std::span<const uint8_t> present;
@@ -72,8 +73,8 @@ class RowEncoder {
   static Way WayOf(const EncodedColumn& column);
   // 0: it depends on the value.
   static size_t WidthOf(Way way);
-  void FindPresent(const ColumnVector& values, std::span<const uint32_t> rows,
-                   Column* column) const;
+  static void FindPresent(const ColumnVector& values, std::span<const uint32_t> rows,
+                          Column* column);
   void FindTexts(const ColumnVector& values, std::span<const uint32_t> rows, Column* column) const;
   // Writes the field of each present row at `base` plus its offset, and adds the size of its value
   // to that.
