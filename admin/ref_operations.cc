@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/ref_state.h"
+#include "refs/branch_doubts.h"
 #include "refs/lifecycle.h"
 #include "refs/open_refs.h"
 #include "refs/ref_id.h"
@@ -52,7 +53,10 @@ absl::StatusOr<Report> RunCreateRef(const Call& call, const Context& context, Ca
     VARVE_ASSIGN_OR_RETURN(source, OpenRef(main, request.source));
     VARVE_RETURN_IF_ERROR(source->Refresh());
   }
-  VARVE_ASSIGN_OR_RETURN(request.snapshot, ChosenSnapshot(call, source ? *source : *main));
+  const Catalog& origin = source ? *source : *main;
+  VARVE_ASSIGN_OR_RETURN(request.snapshot, ChosenSnapshot(call, origin));
+  VARVE_RETURN_IF_ERROR(
+      CheckRefMayStartAt(origin, request.snapshot.value_or(origin.LatestState()->last_snapshot)));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const Ref> ref, CreateRef(main, request));
   const std::string_view lake = DatabaseName::Split(context.database).lake;
   return Report{.rows = {RefRow(*ref)},

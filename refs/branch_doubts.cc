@@ -85,6 +85,23 @@ absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch) {
                                               found->snapshot, " --ref=", branch.name, "' first"));
 }
 
+absl::Status CheckRefMayStartAt(const Catalog& source, SnapshotId snapshot) {
+  const std::optional<SnapshotId> abandoned = source.listener<CommitsInDoubt>().AwaitUpTo(snapshot);
+  if (!abandoned.has_value()) return absl::OkStatus();
+  // The files may be back since the last check, or their table restored.
+  FileProbe files;
+  const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
+  const std::shared_ptr<const Ref> ref = source.LatestState()->ref;
+  const auto refuse = [&](const AbandonedCommit& /*commit*/) {
+    return absl::FailedPreconditionError(
+        StrCat("the files of snapshot ", *abandoned,
+               " are gone, and a branch or tag would prevent the repair; run 'varve retract ",
+               *abandoned, ref == nullptr ? "" : StrCat(" --ref=", ref->name), "' first"));
+  };
+  return FindAbandonedCommits(source.Current(),
+                              {.first = *abandoned, .last = *abandoned, .exists = exists}, refuse);
+}
+
 HealthCheck HealthOn(const Catalog& catalog, const Abandonment& abandonment) {
   if (catalog.main() == nullptr) return HealthOf(abandonment, catalog.path());
   const std::shared_ptr<const Ref> ref = catalog.LatestState()->ref;

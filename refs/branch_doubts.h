@@ -28,6 +28,10 @@ absl::StatusOr<bool> HasAbandonedCommit(const CatalogState& main, const Ref& ref
 // FailedPrecondition: a commit of the branch is abandoned. OK if the files cannot be looked for.
 absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch);
 
+// For a new ref, which would prevent a retraction. Waits for the commits in doubt of main or a
+// branch. FailedPrecondition: one up to `snapshot` is abandoned.
+absl::Status CheckRefMayStartAt(const Catalog& source, SnapshotId snapshot);
+
 // As HealthOf; on a branch, the texts name it.
 HealthCheck HealthOn(const Catalog& catalog, const Abandonment& abandonment);
 // What the server has found on the catalog and on its open branches.

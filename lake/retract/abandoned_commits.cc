@@ -84,19 +84,21 @@ class LakeFiles {
 
   const std::string& data_path() const { return data_path_; }
 
-  // Appends its whole path, if the lake still names it.
-  absl::Status AppendPath(const AddedFile& file, std::vector<std::string>* paths) {
+  // Appends its whole path, if the lake still names it, and adds its end to `ends`, unless null.
+  absl::Status AppendPath(const AddedFile& file, std::vector<std::string>* paths,
+                          std::set<SnapshotId>* ends = nullptr) {
     return AppendPaths(file.relation,
                        {.rows = ScanRows::kAllVersions,
                         .key_prefix = {Datum::Int64(file.table_id), Datum::Int64(file.id)}},
-                       paths);
+                       paths, ends);
   }
 
  private:
   explicit LakeFiles(ReadView view) : view_(std::move(view)) {}
 
   absl::Status AppendPaths(RelationId relation, ScanOptions options,
-                           std::vector<std::string>* paths) {
+                           std::vector<std::string>* paths, std::set<SnapshotId>* ends) {
+    options.with_intervals = true;
     const auto found = tables_.find(options.key_prefix[0].int64_value());
     if (found == tables_.end()) {
       return absl::OkStatus();
@@ -111,6 +113,7 @@ class LakeFiles {
         view_, relation, {"path", "path_is_relative"}, std::move(options),
         [&](const RowReader& row) {
           paths->push_back(ResolvePath(*table.directory, row.Text(0), row.Bool(1, true)));
+          if (ends != nullptr) ends->insert(row.end());
         });
   }
 
@@ -149,6 +152,22 @@ absl::StatusOr<bool> IsMerge(const ReadView& view, Csn csn) {
   return is_merge;
 }
 
+// Whether each of the snapshots was made by a restore.
+absl::StatusOr<bool> AreAllRestores(const ReadView& view, const std::set<SnapshotId>& snapshots) {
+  std::set<Csn> commits;
+  for (const SnapshotId snapshot : snapshots) {
+    if (snapshot == kNoEnd) return false;
+    const absl::StatusOr<Csn> csn = CsnOfSnapshot(view, snapshot);
+    if (!csn.ok()) return false;
+    commits.insert(*csn);
+  }
+  VARVE_RETURN_IF_ERROR(ReadAudit(*view.state(), [&](const AuditEntry& entry) {
+    if (entry.action == kRestoreAuditAction) commits.erase(entry.csn);
+    return absl::OkStatus();
+  }));
+  return commits.empty();
+}
+
 std::string_view LastPartOf(std::string_view path) {
   return path.substr(path.find_last_of("/\\") + 1);
 }
@@ -167,9 +186,11 @@ absl::Status FindAbandonedCommits(
   for (Csn csn = to.value_or(begin); csn > from.value_or(begin); --csn) {
     SnapshotId snapshot = 0;
     std::vector<std::string> paths;
+    std::set<SnapshotId> ends;
     VARVE_RETURN_IF_ERROR(ForEachAddedFile(view, csn - 1, csn, [&](const AddedFile& file) {
       snapshot = file.snapshot;
-      return IsDeletedOnRollback(file.path) ? files.AppendPath(file, &paths) : absl::OkStatus();
+      return IsDeletedOnRollback(file.path) ? files.AppendPath(file, &paths, &ends)
+                                            : absl::OkStatus();
     }));
     VARVE_ASSIGN_OR_RETURN(const bool is_there, IsAnyThere(search, files, &paths));
     has_witness = has_witness || is_there;
@@ -177,7 +198,8 @@ absl::Status FindAbandonedCommits(
       continue;
     }
     VARVE_ASSIGN_OR_RETURN(const bool is_merge, IsMerge(view, csn));
-    if (is_merge) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_repaired, AreAllRestores(view, ends));
+    if (is_merge || is_repaired) {
       continue;
     }
     if (!has_witness) {

@@ -7,7 +7,8 @@
 // A commit counts as abandoned when, of the files that DuckDB wrote for it below the lake's data
 // path and that the lake still names, all are missing, while a file of another commit is found
 // there (in a lake without other files: their directory). So neither one lost file among others
-// nor a data path that cannot be seen from here makes one.
+// nor a data path that cannot be seen from here makes one. It no longer counts once restores have
+// ended all those files.
 //
 // Thread-safety: free functions; any thread.
 #pragma once

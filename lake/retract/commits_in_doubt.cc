@@ -261,6 +261,18 @@ std::optional<SnapshotId> CommitsInDoubt::FindAbandoned(std::span<const Id> ids)
   return std::nullopt;
 }
 
+std::optional<SnapshotId> CommitsInDoubt::AwaitUpTo(SnapshotId last) {
+  std::vector<Id> ids;
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, entry] : entries_) {
+      if (entry.snapshot <= last) ids.push_back(id);
+    }
+  }
+  while (MustWaitFor(ids, nullptr)) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  return FindAbandoned(ids);
+}
+
 absl::Status CommitsInDoubt::AwaitDeletes(const ReadView& view, int64_t table) {
   const SnapshotId last = view.last_snapshot();
   std::map<Id, SnapshotId> candidates;

@@ -74,6 +74,9 @@ class CommitsInDoubt : public LastingListener {
   // The snapshot of one that is abandoned, and can be retracted.
   std::optional<SnapshotId> FindAbandoned(std::span<const Id> ids) const;
 
+  // Waits until the commits up to a snapshot are settled. Returns what FindAbandoned does.
+  std::optional<SnapshotId> AwaitUpTo(SnapshotId last);
+
   // --- For sessions that read ---
 
   // Waits while the view has an unsettled commit that deleted rows of the table. Otherwise a DELETE

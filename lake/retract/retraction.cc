@@ -391,7 +391,9 @@ absl::Status Retraction::CheckUpTo(const Catalog& catalog, const ReadView& view)
 absl::Status Retraction::RefuseFor(const ReadView& view,
                                    const Dependents::Dependent& dependent) const {
   bool was_partial = false;
+  bool is_restore = false;
   VARVE_RETURN_IF_ERROR(ReadAudit(*view.state(), [&](const AuditEntry& entry) {
+    is_restore |= entry.csn == dependent.csn && entry.action == kRestoreAuditAction;
     was_partial |= entry.csn == dependent.csn && !entry.detail.empty();
     return absl::OkStatus();
   }));
@@ -413,6 +415,7 @@ absl::Status Retraction::RefuseFor(const ReadView& view,
         }
         return absl::OkStatus();
       }));
+  if (is_restore) why += "; it is a restore, so if it has undone the commit, nothing is left to do";
   return absl::FailedPreconditionError(why);
 }
 

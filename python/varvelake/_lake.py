@@ -100,6 +100,8 @@ class Lake:
 
     def ref(self, name: str) -> Lake:
         """An existing branch or tag. Leaving its `with` block merges nothing."""
+        if name == "main":
+            raise InvalidArgument("main is not a ref; use the lake that open or connect has returned")
         try:
             ids = {ref["name"]: ref["id"] for ref in self._query("SELECT name, id FROM varve.refs")}
         except Refused as refusal:
@@ -127,6 +129,8 @@ class Lake:
         """Runs a command that takes --server and --format, and returns its rows. Findings are an Error."""
         if own := flags.keys() & {"format", "help", "server"}:
             raise InvalidArgument(f"run does not take {min(own)}=")
+        if command == "golden":
+            raise InvalidArgument("use the methods golden and check_golden")
         if command == "migrate" and not (flags.get("to") or flags.get("dry_run")):
             raise InvalidArgument("pass to='1.0' or to='1.1'; DuckDB 1.5 cannot read a lake of DuckLake 1.1")
         if command == "relocate":

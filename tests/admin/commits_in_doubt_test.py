@@ -206,6 +206,26 @@ class LostAnswerTest(DoubtTest):
         self.assertEqual(self.server.sql(without_snapshot), "55000")
         self.must("retract", DOUBTFUL, self.catalog)
 
+    def test_no_ref_prevents_the_retraction(self):
+        self.start()
+        self.abandon()
+        for kind in "branch", "tag":
+            self.assertIn(f"run 'varve retract {DOUBTFUL}' first", varve(kind, "create", "new", self.catalog).stderr)
+        self.must("tag", "create", "earlier", f"--at={DOUBTFUL - 1}", self.catalog)
+        self.must("retract", DOUBTFUL, self.catalog)
+        self.must("branch", "create", "new", self.catalog)
+
+    def test_a_restore_is_a_repair_too(self):
+        self.start()
+        self.abandon()
+        self.await_true(self.advice)
+        self.must("restore", "t", f"--to={DOUBTFUL - 1}", self.catalog)
+        self.assertEqual(self.live_files(), [20])
+        self.must("abandoned", self.catalog)
+        self.must("branch", "create", "new", self.catalog)
+        self.assertIn("nothing is left to do", varve("retract", DOUBTFUL, self.catalog).stderr)
+        self.await_true(lambda: not self.advice())
+
     def test_a_guard_that_only_logs_refuses_nothing(self):
         self.start("--guard=log")
         self.abandon()
