@@ -497,7 +497,7 @@ void Conversation::ContinueResult() {
 
 void Conversation::FinishStatement(bool is_paused) {
   if (is_paused && portal_ != &fetch_) {
-    AppendBare(row_limit_ == 0 ? '2' : 's', out_);  // BindComplete or PortalSuspended
+    AppendBare(row_limit_ == kLimitOfBind ? '2' : 's', out_);  // BindComplete or PortalSuspended
     portal_->was_paused = true;
     portal_ = nullptr;
     stream_ = nullptr;

@@ -202,6 +202,7 @@ class Conversation {
   std::unique_ptr<ResultStream> query_stream_;
   Portal* portal_ = nullptr;  // null: of a simple query
   ResultStream* stream_ = nullptr;
+  static constexpr uint64_t kLimitOfBind = 0;  // no Execute has it
   uint64_t row_limit_ = 0;
   uint64_t rows_left_ = 0;
   absl::Time started_;

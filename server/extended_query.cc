@@ -97,7 +97,7 @@ absl::Status Conversation::HandleBind(std::string_view body) {
   if (!portal_name.empty() && prepared->statement != nullptr &&
       sql::OpensAtBind(*prepared->statement)) {
     VARVE_ASSIGN_OR_RETURN(portal_, portals_.FindPortal(portal_name));
-    row_limit_ = 0;  // FinishStatement answers
+    row_limit_ = kLimitOfBind;  // FinishStatement answers
     return Start(portal_->statement, std::move(portal_->parameters), /*is_last=*/false);
   }
   AppendBare('2', out_);

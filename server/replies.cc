@@ -2,7 +2,6 @@
 
 #include "base/strings.h"
 #include "base/text.h"
-#include "sql/values/changed_result.h"
 
 namespace varve {
 namespace {
@@ -33,8 +32,7 @@ void AppendError(std::string_view severity, const sql::SqlError& error, std::str
   AppendField('t', error.table, &message);
   AppendField('c', error.column, &message);
   AppendField('n', error.constraint, &message);
-  if (error.message == sql::kChangedResultMessage)
-    AppendField('R', sql::kChangedResultRoutine, &message);
+  AppendField('R', error.routine, &message);
   message.Byte('\0').End();
 }
 

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "relations/inlined_names.h"
 #include "sql/dml/changed_rows.h"
+#include "sql/dml/late_reads.h"
 #include "sql/query/expression.h"
 #include "sql/query/query_planner.h"
 #include "sql/settings/clause_check.h"
@@ -191,16 +192,8 @@ class LockingQuery {
                                                              : absl::OkStatus();
   }
 
-  bool IsNamedQuery(const PgQuery__RangeVar& name) const {
-    const PgQuery__WithClause* const with = select_.with_clause;
-    return with != nullptr && TextOf(name.schemaname).empty() &&
-           std::ranges::any_of(ListOf(with->n_ctes, with->ctes), [&](const PgQuery__Node* named) {
-             return TextOf(named->common_table_expr->ctename) == TextOf(name.relname);
-           });
-  }
-
   absl::Status AddTable(const PgQuery__RangeVar& name, bool is_nullable) {
-    const bool is_named_query = IsNamedQuery(name);
+    const bool is_named_query = NamesQueryOf(select_.with_clause, name);
     const RowLocking locking =
         LockingFor(name.alias != nullptr ? name.alias->aliasname : name.relname, is_named_query);
     if (locking.mode == 0) return absl::OkStatus();

@@ -11,7 +11,6 @@
 #include "sql/session_implementation.h"
 #include "sql/set_config.h"
 #include "sql/syntax/nodes.h"
-#include "sql/values/changed_result.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -128,7 +127,11 @@ absl::Status SessionImplementation::CheckResultType(const Statement& statement,
     VARVE_RETURN_IF_ERROR(Describe({again.parameters().begin(), again.parameters().end()}, &again));
     if (are_described(again.columns())) return absl::OkStatus();
   }
-  return MakeError(sqlstate::kFeatureNotSupported, std::string(kChangedResultMessage));
+  // asyncpg and JDBC prepare the statement again if the error names this routine.
+  return SqlError{.state = std::string(sqlstate::kFeatureNotSupported),
+                  .message = "cached plan must not change result type",
+                  .routine = "RevalidateCachedQuery"}
+      .ToStatus();
 }
 
 }  // namespace varve::sql

@@ -59,12 +59,6 @@ class Inserter {
     defaults_.emplace(*table_, context_.statement);
     if (insert_.on_conflict_clause != nullptr) {
       VARVE_RETURN_IF_ERROR(CheckConflictTarget(*insert_.on_conflict_clause, table_.get()));
-      const PgQuery__OnConflictClause& clause = *insert_.on_conflict_clause;
-      for (const NodeList parts :
-           {ListOf(clause.n_target_list, clause.target_list), NodeList(&clause.where_clause, 1)}) {
-        VARVE_RETURN_IF_ERROR(CheckLateReads(parts, *insert_.relation, insert_.with_clause,
-                                             *context_.statement.names));
-      }
     }
     VARVE_RETURN_IF_ERROR(CheckReturning(insert_, *context_.statement.names));
     if (insert_.override != PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
@@ -343,6 +337,14 @@ class Inserter {
   // SELECT what DO UPDATE sets, FROM the row there is and `excluded`. nullopt: its WHERE says no.
   absl::StatusOr<std::optional<Row>> Changed(const PgQuery__OnConflictClause& clause,
                                              const Row& old, const Row& proposed) {
+    const PgQuery__RangeVar* const written = result_.rows > 0 ? insert_.relation : nullptr;
+    for (const NodeList parts :
+         {ListOf(clause.n_target_list, clause.target_list), NodeList(&clause.where_clause, 1)}) {
+      VARVE_RETURN_IF_ERROR(
+          CheckLateReads(parts, written, insert_.with_clause, *context_.statement.names));
+    }
+    PgQuery__RangeVar target = *insert_.relation;
+    target.location = -1;  // a subquery reads the table itself
     NodeArena arena;
     VARVE_ASSIGN_OR_RETURN(const AssignedValues set,
                            AssignedValuesOf(ListOf(clause.n_target_list, clause.target_list),
@@ -357,9 +359,8 @@ class Inserter {
     PgQuery__RangeVar excluded = PG_QUERY__RANGE_VAR__INIT;
     excluded.relname = arena.Text("excluded");
     excluded.location = -1;
-    const std::vector<PgQuery__Node*> from =
-        WithSubqueries({MakeTable(&arena, *insert_.relation), MakeTable(&arena, excluded)},
-                       set.subqueries, &arena);
+    const std::vector<PgQuery__Node*> from = WithSubqueries(
+        {MakeTable(&arena, target), MakeTable(&arena, excluded)}, set.subqueries, &arena);
     select->n_from_clause = from.size();
     select->from_clause = arena.List(from);
     const auto table_of = [&](const Row& row) {
@@ -368,7 +369,7 @@ class Inserter {
       table->Insert(row.values()).IgnoreError();  // nothing is checked
       return table;
     };
-    const OverlaidNames with_old(*context_.statement.names, *insert_.relation, table_of(old));
+    const OverlaidNames with_old(*context_.statement.names, target, table_of(old));
     const OverlaidNames with_both(with_old, excluded, table_of(proposed));
     StatementContext statement = context_.statement;
     statement.names = &with_both;

@@ -46,7 +46,7 @@ absl::Status CheckIsUnchanged(const PgQuery__RangeVar& read, const PgQuery__Rang
       "Use two statements in a transaction.");
 }
 
-absl::Status CheckLateReads(std::span<PgQuery__Node* const> parts, const PgQuery__RangeVar& changed,
+absl::Status CheckLateReads(std::span<PgQuery__Node* const> parts, const PgQuery__RangeVar* changed,
                             const PgQuery__WithClause* with, const QueryNames& names) {
   for (const PgQuery__Node* part : parts) {
     if (part == nullptr) continue;
@@ -56,7 +56,7 @@ absl::Status CheckLateReads(std::span<PgQuery__Node* const> parts, const PgQuery
                            "RETURNING and DO UPDATE cannot read a query of WITH",
                            "Write it as a subquery.");
       }
-      VARVE_RETURN_IF_ERROR(CheckIsUnchanged(*read, changed, names));
+      if (changed != nullptr) VARVE_RETURN_IF_ERROR(CheckIsUnchanged(*read, *changed, names));
     }
   }
   return absl::OkStatus();

@@ -17,13 +17,13 @@ absl::Status CheckIsUnchanged(const PgQuery__RangeVar& read, const PgQuery__Rang
                               const QueryNames& names);
 
 // The same for all tables in `parts` of RETURNING or DO UPDATE, which also cannot see the queries
-// of `with`. That and each part may be null.
-absl::Status CheckLateReads(std::span<PgQuery__Node* const> parts, const PgQuery__RangeVar& changed,
+// of `with`. That, `changed` and each part may be null.
+absl::Status CheckLateReads(std::span<PgQuery__Node* const> parts, const PgQuery__RangeVar* changed,
                             const PgQuery__WithClause* with, const QueryNames& names);
 
 // For an INSERT, an UPDATE or a DELETE.
 absl::Status CheckReturning(const auto& change, const QueryNames& names) {
-  return CheckLateReads({change.returning_list, change.n_returning_list}, *change.relation,
+  return CheckLateReads({change.returning_list, change.n_returning_list}, change.relation,
                         change.with_clause, names);
 }
 

@@ -414,7 +414,8 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
   if (ended.has_value()) return Modification{.rows = static_cast<int64_t>(*ended)};
   RowFinder finder(*update.relation, *table, context);
   FoundRows found;
-  const std::vector<ValuesJoinRow> joined = SplitValuesJoin(update, *table, &arena);
+  const std::vector<ValuesJoinRow> joined =
+      SplitValuesJoin(update, *table, *context.statement.names, &arena);
   VARVE_ASSIGN_OR_RETURN(const bool is_found, finder.FindEach(joined, set.columns, &found));
   if (!is_found) {
     VARVE_RETURN_IF_ERROR(finder.Find(ListOf(update.n_from_clause, update.from_clause),

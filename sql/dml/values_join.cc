@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "sql/dml/changed_rows.h"
+#include "sql/dml/late_reads.h"
 #include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
 
@@ -22,17 +23,16 @@ struct NamedValues {
   NodeList rows;
 };
 
-std::optional<NamedValues> FindValues(const PgQuery__UpdateStmt& update) {
+std::optional<NamedValues> FindValues(const PgQuery__UpdateStmt& update, const QueryNames& tables) {
   if (update.n_from_clause != 1 || update.n_returning_list > 0) return std::nullopt;
   const PgQuery__Node& from = *update.from_clause[0];
   const PgQuery__Node* query = nullptr;
   NamedValues found;
   NodeList names;
-  if (from.node_case == PG_QUERY__NODE__NODE_RANGE_VAR && update.with_clause != nullptr &&
-      update.with_clause->n_ctes == 1 && from.range_var->alias == nullptr &&
-      TextOf(from.range_var->schemaname).empty()) {
+  if (from.node_case == PG_QUERY__NODE__NODE_RANGE_VAR &&
+      NamesQueryOf(update.with_clause, *from.range_var) && update.with_clause->n_ctes == 1 &&
+      from.range_var->alias == nullptr && tables.CheckHasNoAt(*from.range_var).ok()) {
     const PgQuery__CommonTableExpr& cte = *update.with_clause->ctes[0]->common_table_expr;
-    if (TextOf(from.range_var->relname) != TextOf(cte.ctename)) return std::nullopt;
     found.name = TextOf(cte.ctename);
     names = ListOf(cte.n_aliascolnames, cte.aliascolnames);
     query = cte.ctequery;
@@ -208,8 +208,8 @@ std::optional<CombinedLookup> CombineLookups(std::span<const ValuesJoinRow> rows
 }
 
 std::vector<ValuesJoinRow> SplitValuesJoin(const PgQuery__UpdateStmt& update, const Table& table,
-                                           NodeArena* arena) {
-  const std::optional<NamedValues> values = FindValues(update);
+                                           const QueryNames& names, NodeArena* arena) {
+  const std::optional<NamedValues> values = FindValues(update, names);
   if (!values.has_value() || values->columns.empty()) return {};
   std::vector<ValuesJoinRow> rows;
   for (const PgQuery__Node* row : values->rows) {

@@ -13,6 +13,7 @@
 #include <span>
 #include <vector>
 
+#include "sql/general/general_engine.h"
 #include "sql/syntax/syntax_tree.h"
 #include "sql/tables/table.h"
 
@@ -26,7 +27,7 @@ struct ValuesJoinRow {
 // The statement's rows, in nodes of the arena; empty: it is no such statement, or its list has no
 // rows.
 std::vector<ValuesJoinRow> SplitValuesJoin(const PgQuery__UpdateStmt& update, const Table& table,
-                                           NodeArena* arena);
+                                           const QueryNames& names, NodeArena* arena);
 
 // One condition for rows that differ only in `column = integer`, so that one scan finds them all.
 struct CombinedLookup {

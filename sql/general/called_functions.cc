@@ -67,6 +67,7 @@ absl::Status Call(duckdb_data_chunk input, duckdb_vector output) {
     if (has_null && function.is_strict) {
       result.AppendNull();
     } else {
+      VARVE_RETURN_IF_ERROR(run->sequence_calls.Add(function.sequence_use, arguments, rows));
       const auto call = [&] { return function.call(*run, arguments, &result); };
       VARVE_RETURN_IF_ERROR(function.uses_storage ? Unguarded(call) : call());
     }

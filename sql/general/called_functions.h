@@ -33,6 +33,7 @@ struct CalledFunction {
   bool asks_system = false;
   // Whether it may read or write the catalog, as nextval does.
   bool uses_storage = false;
+  SequenceUse sequence_use = SequenceUse::kNone;
   // Appends one value to `result`.
   std::function<absl::Status(const RunContext& run, std::span<const Datum> arguments,
                              ColumnVector* result)>

@@ -429,12 +429,21 @@ Expression AsList(Expression array) {
   }
   const PgTypeInfo* info = FindPgType(array.type.oid);
   const Oid element = info == nullptr || info->element == kNoType ? Oid{kTextOid} : info->element;
+  // DuckDB has its own notations for bytes and times.
+  const bool is_read_alike = DuckDbTypeName(element) == DuckDbTypeName(kTextOid) ||
+                             IsNumberType(element) || IsOidType(element) || element == kBoolOid ||
+                             element == kUuidOid;
   // Vectors have blanks between their numbers.
   const bool is_vector = array.type.oid == kInt2VectorOid || array.type.oid == kOidVectorOid;
   array.sql =
       CastTo(is_vector ? StrCat("string_split(nullif(", array.sql, ", ''), ' ')")
                        : CallOf(ListTextFunction(), kTextOid, std::span(&array.sql, 1), false),
-             StrCat(DuckDbTypeName(element), "[]"));
+             StrCat(DuckDbTypeName(is_read_alike ? element : Oid{kTextOid}), "[]"));
+  if (!is_read_alike) {
+    const Expression text{.sql = "part", .type = {kTextOid}};
+    array.sql = StrCat("list_transform(", array.sql, ", lambda part : ",
+                       CalledCast(text, text.type, {element}, CastContext::kExplicit), ")");
+  }
   array.form = Form::kList;
   return array;
 }

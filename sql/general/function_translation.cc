@@ -244,7 +244,8 @@ absl::StatusOr<std::optional<Expression>> Translator::CallSystem(
             .is_strict = best->is_strict,
             .asks_system = true,
             .uses_storage = best->volatility == Volatility::kVolatile ||
-                            (best->result != kTextOid && best->result != kTextArrayOid)};
+                            (best->result != kTextOid && best->result != kTextArrayOid),
+            .sequence_use = SequenceUseOf(best->name)};
         for (const Oid type : best->arguments) {
           const bool is_any = type == kAnyOid || type == kAnyElementOid || type == kAnyArrayOid;
           function.arguments.push_back({is_any ? Oid{kTextOid} : type});

@@ -349,6 +349,7 @@ class TranslatedGeneralQuery : public GeneralQuery {
     RunContext& run = plan->run();
     run.sources = std::move(sources);
     run.system = system_;
+    run.sequence_calls = {};
     run.format = format_;
     run.cancelled = std::move(cancelled);
     run.is_explained = is_explained;

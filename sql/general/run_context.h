@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "sql/general/sequence_calls.h"
 #include "sql/tables/system/system_context.h"
 #include "sql/tables/table.h"
 #include "sql/values/value_format.h"
@@ -55,6 +56,7 @@ class RunContext {
   SystemContextRef system;
   FormatSettings format;
   std::function<bool()> cancelled;
+  SequenceCalls sequence_calls;  // under session_mutex()
 
   bool is_cancelled() const { return cancelled != nullptr && cancelled(); }
 

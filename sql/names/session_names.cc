@@ -112,7 +112,7 @@ SystemSchemaRef DescribeTemporary(const TemporaryTables& tables) {
                                   .not_null = table->is_not_null(i),
                                   .default_expression = table->default_expression(i).value_or("")});
     }
-    SystemKey key{.oid = relation.oid + 1, .name = StrCat(name, "_pkey"), .is_primary = true};
+    SystemKey key{.oid = relation.oid + 1, .name = PrimaryKeyName(name), .is_primary = true};
     for (const size_t column : table->primary_key())
       key.columns.push_back(static_cast<int16_t>(column + 1));
     if (!key.columns.empty()) relation.keys.push_back(std::move(key));

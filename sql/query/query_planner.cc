@@ -15,7 +15,6 @@
 #include "sql/query/forwarded_names.h"
 #include "sql/query/native_query.h"
 #include "sql/query/row_streams.h"
-#include "sql/query/sequence_calls.h"
 #include "sql/query/union_query.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/rows_table.h"
@@ -307,7 +306,6 @@ absl::StatusOr<std::unique_ptr<GeneralQuery>> PlanQuery(const PgQuery__SelectStm
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<GeneralQuery> query,
                          PlanIfNative(select, context, parameter_types, kept));
   if (query != nullptr) return query;
-  VARVE_RETURN_IF_ERROR(CheckSequenceCalls(select));
   VARVE_ASSIGN_OR_RETURN(GeneralEngine* const engine, GeneralEngine::Get());
   VARVE_ASSIGN_OR_RETURN(query, engine->Prepare(select, *context.names, parameter_types));
   return std::make_unique<PlannedQuery>(nullptr, std::move(query), select, context);

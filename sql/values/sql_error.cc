@@ -14,9 +14,9 @@ namespace {
 constexpr absl::string_view kPayload = "varve.sql_error";
 
 // The texts of an error that travel in the payload, in its order.
-constexpr auto kPayloadTexts =
-    std::to_array({&SqlError::state, &SqlError::detail, &SqlError::hint, &SqlError::context,
-                   &SqlError::schema, &SqlError::table, &SqlError::column, &SqlError::constraint});
+constexpr auto kPayloadTexts = std::to_array(
+    {&SqlError::state, &SqlError::detail, &SqlError::hint, &SqlError::context, &SqlError::schema,
+     &SqlError::table, &SqlError::column, &SqlError::constraint, &SqlError::routine});
 
 bool DecodePayload(std::string_view bytes, SqlError* error) {
   uint64_t position = 0;

@@ -86,6 +86,7 @@ struct SqlError {
   std::string table;
   std::string column;
   std::string constraint;
+  std::string routine;  // PostgreSQL's, where clients go by it
 
   // The error as a Status whose message is `message` and whose code fits the SQLSTATE.
   absl::Status ToStatus() const;

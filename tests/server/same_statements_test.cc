@@ -222,6 +222,16 @@ TEST(SameStatementsTest, Views) {
   });
 }
 
+TEST(SameStatementsTest, ElementsOfArrayTexts) {
+  ExpectSame({
+      R"(SELECT unnest('{"-1 days +02:00:00",NULL,"1 mon -00:00:01"}'::interval[]))",
+      R"(SELECT interval '-22 hours' = ANY ('{"-1 days +02:00:00"}'))",
+      R"(SELECT unnest('{"0044-03-15 BC",-infinity}'::date[]))",
+      R"(SELECT unnest('{"0044-03-15 10:00 BC",infinity}'::timestamp[]))",
+      "SELECT unnest('{AB,NULL}'::bytea[])",
+  });
+}
+
 TEST(SameStatementsTest, Sequences) {
   ExpectSame({
       "CREATE SEQUENCE s",

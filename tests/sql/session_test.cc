@@ -215,8 +215,8 @@ TEST_F(SessionTest, AStatementNeverReadsItsOwnChanges) {
        {"DELETE FROM m RETURNING (SELECT count(*) FROM m)",
         "UPDATE m SET a = -a RETURNING (SELECT max(a) FROM public.m)",
         "INSERT INTO m VALUES (3) RETURNING (SELECT count(*) FROM w)",
-        "INSERT INTO m VALUES (1) ON CONFLICT (a) DO UPDATE SET a = (SELECT max(a) + 5 FROM m)",
-        "INSERT INTO m VALUES (1) ON CONFLICT (a) DO UPDATE SET a = 7 WHERE 2 IN (TABLE m)",
+        "INSERT INTO m VALUES (3), (1) ON CONFLICT (a) DO UPDATE SET a = (SELECT sum(a) FROM m)",
+        "INSERT INTO m VALUES (3), (1) ON CONFLICT (a) DO UPDATE SET a = 7 WHERE 3 IN (TABLE m)",
         "WITH d AS (DELETE FROM m) SELECT count(*) FROM w",
         "WITH other AS (SELECT 1) DELETE FROM m RETURNING (TABLE other)",
         "WITH x AS (SELECT 1) INSERT INTO m WITH other AS (SELECT 9) TABLE other",
@@ -225,6 +225,12 @@ TEST_F(SessionTest, AStatementNeverReadsItsOwnChanges) {
     EXPECT_THAT(Run(statement), ElementsAre(StartsWith("ERROR 0A000"))) << statement;
   }
   EXPECT_THAT(Run("TABLE m ORDER BY a"), ElementsAre("1", "2", "SELECT 2"));
+  EXPECT_THAT(Run("INSERT INTO m VALUES (1) ON CONFLICT (a) DO UPDATE "
+                  "SET a = m.a + (SELECT sum(a) FROM m) * (SELECT max(a) FROM w) RETURNING a"),
+              ElementsAre("7", "INSERT 0 1"));
+  EXPECT_THAT(
+      Run("WITH x(n) AS (VALUES (2)) UPDATE m SET a = 9 FROM x AT (VERSION => 0) WHERE a = n"),
+      ElementsAre(StartsWith("ERROR 42809")));
 }
 
 TEST_F(SessionTest, APreparedStatementFailsOnceItsResultHasOtherColumns) {
@@ -252,9 +258,16 @@ TEST_F(SessionTest, CurrvalNeverGivesTheNumberOfAnotherRow) {
     EXPECT_THAT(Run(StrCat("SELECT nextval('s'), ", call, " FROM generate_series(1, 2)")),
                 ElementsAre(StartsWith("ERROR 0A000")));
   }
+  Run("CREATE VIEW numbers AS SELECT nextval('s') FROM generate_series(1, 2)");
+  EXPECT_THAT(Run("SELECT currval('s'), * FROM numbers"), ElementsAre(StartsWith("ERROR 0A000")));
+  EXPECT_THAT(
+      Run("SELECT setval('s', greatest(max(n), currval('s'))) FROM generate_series(1, 50) n"),
+      ElementsAre("50", "SELECT 1"));
+  EXPECT_THAT(Run("SELECT nextval('s'), currval('s') FROM generate_series(1, 2) n WHERE n = 2"),
+              ElementsAre("51|51", "SELECT 1"));
   EXPECT_THAT(Run("SELECT n, n, currval('other') FROM (SELECT nextval('s') n FROM "
                   "generate_series(1, 2)) x"),
-              ElementsAre("1|1|1", "2|2|1", "SELECT 2"));
+              ElementsAre("52|52|1", "53|53|1", "SELECT 2"));
 }
 
 TEST_F(SessionTest, RowsNeedNoColumns) {

@@ -3,12 +3,16 @@
 // Thread-safety: a free function. Ownership: the result is shared and borrows nothing.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "relations/relation_directory.h"
 #include "sql/tables/system/system_context.h"
 
 namespace varve::sql {
+
+// As PostgreSQL names the primary key of a table.
+std::string PrimaryKeyName(std::string_view table);
 
 // As DescribeLake, with nothing but the table or view of this name, if there is one.
 SystemSchemaRef DescribeLakeWithOnly(std::string_view name, const RelationDirectory& relations,
