@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Restarts, kills and recovers a pair of servers on MinIO while DuckDB writes. Fails if a commit is lost.
 
-$VARVE, $DUCKDB and $MINIO name the programs; faketime must be installed. Prints the figures of docs/benchmarks.md.
+$VARVE, $DUCKDB and $MINIO name the programs; faketime must be installed. Prints the figures of docs/costs.md.
 """
 import argparse
 import concurrent.futures

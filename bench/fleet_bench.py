@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Many lakes, of which a few are busy, on two servers in the production configuration and MinIO.
 
-$VARVE, $DUCKDB and $MINIO name the programs. Prints the figures of docs/benchmarks.md, and fails if a commit is lost.
+$VARVE, $DUCKDB and $MINIO name the programs. Prints the figures of docs/costs.md, and fails if a commit is lost.
 """
 import argparse
 import concurrent.futures

@@ -14,9 +14,9 @@ from .servers import Varve
 
 SERVE_FLAGS = ("--maintain",)
 FIRST_COMMITS = 2  # after which Varve indexes the paths of the table, once after each start
-ROUNDS = 7
-ROUNDS_OF_STATEMENTS = 21
-ROUNDS_OF_INSERTS = 51
+ROUNDS = 21
+ROUNDS_OF_RECENT_ROWS = 7
+ROUNDS_OF_INSERTS = 101
 LARGE_RESULTS = ("files by a text that prunes nothing", "files in top-N order", "all files", "statistics of all tables",
                  "query recent rows", "delete recent rows", "replace recent rows")
 # {n} is the number of the round.
@@ -37,17 +37,23 @@ IN_DUCKDB = {
 }
 
 
+def _rounds_of(label: str) -> int:
+    if label.endswith("recent rows"):
+        return ROUNDS_OF_RECENT_ROWS
+    return ROUNDS_OF_INSERTS if label.startswith("insert") else ROUNDS
+
+
 def _print_floor(label: str, lake: LiveLake, varve: Catalog, before: Operation) -> None:
     def connect(login: str) -> Callable[[], object]:
         if label not in IN_DUCKDB:
             return partial(varve.new_client(login).query, live_statements.of_lake(lake)[label].sql)
-        sql = IN_DUCKDB[label].format(n=ROUNDS).removeprefix("BEGIN;").removesuffix("; COMMIT")
+        sql = IN_DUCKDB[label].format(n=ROUNDS_OF_RECENT_ROWS).removeprefix("BEGIN;").removesuffix("; COMMIT")
         return partial(varve.new_duck(login).run, f"BEGIN; {sql}; ROLLBACK")
 
     assert isinstance(varve.server, Varve)
     with replaying(varve.server.conninfo, SCANS if label in IN_DUCKDB else ALL_REQUESTS) as login:
         samples: dict[Callable[[], object], list[float]] = {connect(""): [], connect(login): []}
-        for number in range(ROUNDS if label in IN_DUCKDB else ROUNDS_OF_STATEMENTS):
+        for number in range(_rounds_of(label)):
             for ask, seconds in samples.items():
                 before(varve, number)
                 start = time.perf_counter()
@@ -76,14 +82,13 @@ def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
 
     run = Comparison(f"{lake.files:,} files in use, DuckDB 2.0's statements", catalogs, only)
     for label, statement in live_statements.of_lake(lake).items():
-        run.time(label, ROUNDS_OF_STATEMENTS, lambda catalog, _: clients[catalog].query(*statement), before=commit)
+        run.time(label, ROUNDS, lambda catalog, _: clients[catalog].query(*statement), before=commit)
     run.print_mean()
 
     run = Comparison(f"{lake.files:,} files in use, in DuckDB", catalogs, only)
     for label, sql in IN_DUCKDB.items():
         lacks_column = label == "widen a column" and not run.wants("add a column")
-        rounds = ROUNDS_OF_INSERTS if label.startswith("insert") else ROUNDS
-        run.time(label, rounds, duck(sql), before=add_column_and_commit if lacks_column else commit)
+        run.time(label, _rounds_of(label), duck(sql), before=add_column_and_commit if lacks_column else commit)
     run.print_mean()
 
     # Last, since only Varve gets these commits.
