@@ -424,6 +424,7 @@ absl::StatusOr<PgType> ArrayTypeOf(Oid element, int32_t location) {
 }
 
 Expression AsList(Expression array) {
+  array.type.modifier = -1;  // it does not bind elements that are added
   if (array.form == Form::kList) {
     return array;
   }
@@ -509,6 +510,9 @@ absl::StatusOr<std::string> SortingOf(const Expression& value) {
 
 absl::StatusOr<Expression> Coerce(Expression expression, const PgType& to, CastContext cast,
                                   TypeContext* context) {
+  if (cast == CastContext::kImplicit && to.modifier >= 0 && IsArrayType(to.oid)) {
+    return Coerce(std::move(expression), {to.oid}, cast, context);
+  }
   if (expression.is_unknown()) {
     return CoerceUnknown(std::move(expression), to, context);
   }

@@ -1,6 +1,7 @@
 // Expressions without operators and functions: constants, casts, CASE, arrays.
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "base/status.h"
@@ -263,6 +264,19 @@ absl::StatusOr<Expression> Translator::TranslateIndirection(const PgQuery__AIndi
           StrCat("substring(", value.sql, ", nullif(greatest(", place.sql, ", -1), -1) + 1, 1)");
       value.type = {kCharOid};
       value.literal.reset();
+      continue;
+    }
+    if (step->node_case == PG_QUERY__NODE__NODE_A_INDICES && value.type.oid == kJsonbOid &&
+        !step->a_indices->is_slice) {
+      VARVE_ASSIGN_OR_RETURN(Expression key, TranslateExpression(step->a_indices->uidx, scope));
+      const CastContext cast =
+          IsIntegerType(key.type.oid) ? CastContext::kExplicit : CastContext::kImplicit;
+      VARVE_ASSIGN_OR_RETURN(key, CoerceTo(std::move(key), {kTextOid}, cast));
+      std::vector<Expression> path = {value, std::move(key)};
+      VARVE_ASSIGN_OR_RETURN(std::optional<Expression> part,
+                             CallByRule("jsonb_extract_path", &path, value.location));
+      assert(part.has_value());
+      value = *std::move(part);
       continue;
     }
     if (step->node_case != PG_QUERY__NODE__NODE_A_INDICES || !IsArrayType(value.type.oid)) {

@@ -23,7 +23,8 @@ int64_t TakeNumbers(SequenceDefinition* sequence, int64_t count) {
   // In 128 bits, where no bound is too far from another.
   const __int128 last = is_rising ? sequence->max : sequence->min;
   const __int128 left = (last - sequence->next) / increment + 1;
-  const int64_t taken = static_cast<int64_t>(std::min<__int128>(count, left));
+  // The last number is taken alone, so that numbers in memory always end at the stored next one.
+  const auto taken = static_cast<int64_t>(std::clamp<__int128>(left - 1, 1, count));
   if (taken < left) {
     sequence->next += taken * increment;
   } else if (sequence->is_cyclic) {

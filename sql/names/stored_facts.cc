@@ -9,14 +9,17 @@
 #include "sql/names/triggers.h"
 #include "sql/tables/system/rows_table.h"
 #include "sql/transaction/lake_definitions.h"
+#include "sql/transaction/sequence_numbers.h"
 
 namespace varve::sql {
 namespace {
 
 // The number before the next one. nullopt: there is none, or the sequence is at its start.
-std::optional<int64_t> LastValueOf(const SequenceDefinition& sequence) {
+std::optional<int64_t> LastValueOf(const SequenceDefinition& sequence,
+                                   const LakeTransaction& lake) {
   if (sequence.is_used_up) return sequence.increment > 0 ? sequence.max : sequence.min;
-  const __int128 last = static_cast<__int128>(sequence.next) - sequence.increment;
+  const int64_t next = lake.lake->sequences->FirstUnused(sequence.name, sequence.next);
+  const __int128 last = static_cast<__int128>(next) - sequence.increment;
   if (sequence.next == sequence.start || last < sequence.min || last > sequence.max) {
     return std::nullopt;
   }
@@ -69,7 +72,7 @@ absl::StatusOr<StoredFacts> ReadStoredFacts(const Database& database,
                                  .table = sequence.owner,
                                  .column = sequence.owner_column,
                                  .is_identity = sequence.is_identity,
-                                 .last_value = LastValueOf(sequence)});
+                                 .last_value = LastValueOf(sequence, *lake)});
     }
   }
   facts.count_rows = [lakes](Oid oid) { return CountRowsOf(FindStoredTable(lakes, oid)); };
@@ -89,7 +92,7 @@ absl::StatusOr<TableRef> FindSequenceTable(const LakeTransactionRef& lake, std::
   const SequenceDefinition* const sequence = definitions->FindSequence(name);
   if (sequence == nullptr) return nullptr;
   return std::make_shared<RowsTable>(
-      columns, [last = LastValueOf(*sequence), next = sequence->next](RowWriter* rows) {
+      columns, [last = LastValueOf(*sequence, *lake), next = sequence->next](RowWriter* rows) {
         rows->Begin();
         rows->Set("last_value", last.value_or(next));
         rows->Set("is_called", last.has_value());

@@ -17,8 +17,8 @@ namespace varve::sql {
 absl::StatusOr<StoredFacts> ReadStoredFacts(const Database& database,
                                             SessionTransaction* transaction);
 
-// A sequence as a table of one row. As with PostgreSQL's CACHE, its last_value counts the numbers
-// that are reserved. nullptr: the lake has no such sequence.
+// A sequence as a table of one row. After a restart, its last_value counts the numbers
+// that were reserved. nullptr: the lake has no such sequence.
 absl::StatusOr<TableRef> FindSequenceTable(const LakeTransactionRef& lake, std::string_view name);
 
 }  // namespace varve::sql

@@ -33,7 +33,7 @@ absl::StatusOr<PgType> ResolveTypeName(const PgQuery__TypeName& name) {
     numbers.push_back(node->a_const->ival->ival);
   }
   VARVE_ASSIGN_OR_RETURN(const int32_t modifier, ModifierOf(info->oid, numbers));
-  return is_array ? PgType{info->array} : PgType{.oid = info->oid, .modifier = modifier};
+  return PgType{.oid = is_array ? info->array : info->oid, .modifier = modifier};
 }
 
 std::optional<Literal> ReadLiteral(const PgQuery__AConst& constant) {
@@ -58,7 +58,9 @@ std::optional<Literal> ReadLiteral(const PgQuery__AConst& constant) {
 
 absl::Status ConvertLiteral(std::string_view text, const PgType& type, CastContext context,
                             const FormatSettings& format, std::string* scratch, Datum* result) {
-  const bool has_length = (type.oid == kVarcharOid || type.oid == kBpcharOid) && type.modifier >= 0;
+  const bool has_length =
+      type.modifier >= 0 &&
+      (type.oid == kVarcharOid || type.oid == kBpcharOid || FindPgType(type.oid)->is_array());
   if (!has_length || context != CastContext::kExplicit) {
     return ParseValueText(type, text, format, scratch, result);
   }

@@ -28,6 +28,15 @@ class SequenceNumbers {
     if (--held.count > 0) held.next += held.increment;
     return number;
   }
+  // The first number that is not given out yet, if the lake's next one is `stored`.
+  int64_t FirstUnused(std::string_view sequence, int64_t stored) {
+    const std::lock_guard lock(mutex_);
+    const auto found = held_.find(sequence);
+    if (found == held_.end()) return stored;
+    const Held& held = found->second;
+    return held.next + static_cast<__int128>(held.count) * held.increment == stored ? held.next
+                                                                                    : stored;
+  }
   // How many to take next: more of a sequence that many are taken of, since each time is a commit.
   int64_t CountToTake(std::string_view sequence) {
     constexpr int64_t kFewest = 32;

@@ -229,6 +229,20 @@ TEST(SameStatementsTest, ElementsOfArrayTexts) {
       R"(SELECT unnest('{"0044-03-15 BC",-infinity}'::date[]))",
       R"(SELECT unnest('{"0044-03-15 10:00 BC",infinity}'::timestamp[]))",
       "SELECT unnest('{AB,NULL}'::bytea[])",
+      "SELECT 1.01 = ANY ('{1.005}'::numeric(9,2)[]), ARRAY[1.005]::numeric(9,2)[]",
+      "SELECT '{abcd}'::varchar(2)[], '{a}'::char(3)[], '{10:00:00.6}'::time(0)[]",
+      "SELECT x::varchar(2)[], x::varchar(2)[] || x FROM (VALUES ('{abcd}'::varchar[])) v(x)",
+      "SELECT x || '{xyz}', array_append(x, 'xyz'), x = '{abc}', x @> '{abc}', (x || "
+      "'{xyz}')::varchar(2)[] FROM (SELECT '{ab}'::varchar(2)[]) v(x)",
+      "SELECT '{12345}'::numeric(3,1)[]",
+  });
+}
+
+TEST(SameStatementsTest, JsonbSubscripts) {
+  ExpectSame({
+      "CREATE TABLE t (j jsonb)",
+      R"(INSERT INTO t VALUES ('{"a": [1, null], "0": 2}'), ('[3, 4]'), ('5'), (NULL))",
+      "SELECT j['a'], j['a'][1], j[0], j[-1], j['1'], j[NULL] FROM t ORDER BY j::text",
   });
 }
 
@@ -237,6 +251,11 @@ TEST(SameStatementsTest, Sequences) {
       "CREATE SEQUENCE s",
       "SELECT nextval('s'), nextval('s')",
       "SELECT currval('s'), lastval()",
+      "SELECT last_value, is_called FROM s",
+      "CREATE SEQUENCE short MAXVALUE 9",
+      "SELECT nextval('short')",
+      "SELECT last_value FROM short",
+      "DROP SEQUENCE short",
       "SELECT setval('s', 10)",
       "SELECT nextval('s')",
       "SELECT setval('s', 20, false)",
