@@ -138,7 +138,7 @@ class Lake:
         done = self._call(command, arguments, format="json", **flags)
         if command == "relocate" and self._connection is not None and not flags.get("dry_run"):
             close_connection(self._connection)  # it would keep the former path
-        if done.returncode == FINDINGS:
+        if done.returncode == FINDINGS and command != "abandoned":  # which is a list, not a check
             findings = (": ".join(str(value) for value in row.values() if value is not None)
                         for row in rows_of(done.stdout) if row.get("health") != "good")
             raise Error(done.stderr + "\n".join(findings))

@@ -219,7 +219,7 @@ class LostAnswerTest(DoubtTest):
         self.start()
         self.abandon()
         self.await_true(self.advice)
-        self.must("restore", "t", f"--to={DOUBTFUL - 1}", self.catalog)
+        self.must("restore", "unique_visitors", f"--to={DOUBTFUL - 1}", self.catalog)
         self.assertEqual(self.live_files(), [20])
         self.must("abandoned", self.catalog)
         self.must("branch", "create", "new", self.catalog)

@@ -65,8 +65,8 @@ def test_a_commit_that_has_lost_its_file_warns(lake):
     lake.close()
     [written] = set(Path().rglob("*.parquet")) - before
     written.unlink()
-    with pytest.warns(UserWarning, match="varve retract 2"):
-        varvelake.open("lake.varve").close()
+    with pytest.warns(UserWarning, match="varve retract 2"), varvelake.open("lake.varve") as damaged:
+        assert [Path(row["path"]).name for row in damaged.run("abandoned")] == [written.name]
 
 
 def test_it_is_private(lake):
