@@ -91,7 +91,8 @@ absl::Status ApplySequenceOptions(std::span<PgQuery__Node* const> options,
   }
   if (start.has_value()) sequence->start = *start;
   if (restarts && !next.has_value()) next = sequence->start;
-  for (const int64_t value : {sequence->start, next.value_or(sequence->start)}) {
+  for (const int64_t value :
+       {sequence->start, next.value_or(sequence->is_used_up ? sequence->start : sequence->next)}) {
     if (value < sequence->min || value > sequence->max) {
       const bool is_low = value < sequence->min;
       return Invalid(StrCat(value == sequence->start ? "START" : "RESTART", " value (", value,

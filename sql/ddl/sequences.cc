@@ -1,5 +1,6 @@
 #include "sql/ddl/sequences.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "sql/names/sequence_functions.h"
 #include "sql/query/expression.h"
 #include "sql/syntax/nodes.h"
+#include "sql/tables/system/definition_text.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -85,10 +87,19 @@ absl::Status AlterSequence(const PgQuery__AlterSeqStmt& alter, const DefinitionC
   if (found.lake == nullptr) return CheckMissing(*alter.sequence, alter.missing_ok, context);
   VARVE_RETURN_IF_ERROR(CheckWritable(*found.lake));
   const LakeRef lake = found.lake->lake;
+  const auto options = ListOf(alter.n_options, alter.options);
+  const bool restarts = std::ranges::any_of(options, [](const PgQuery__Node* option) {
+    return TextOf(option->def_elem->defname) == "restart";
+  });
   VARVE_RETURN_IF_ERROR(ChangeSequence(&found, [&](SequenceDefinition* sequence) {
-    VARVE_RETURN_IF_ERROR(
-        ApplySequenceOwner(ListOf(alter.n_options, alter.options), found.lake, context, sequence));
-    return ApplySequenceOptions(ListOf(alter.n_options, alter.options), sequence);
+    VARVE_RETURN_IF_ERROR(ApplySequenceOwner(options, found.lake, context, sequence));
+    // The new options count on from the last number that was given out.
+    const int64_t unused = lake->sequences->TakeBack(sequence->name, sequence->next);
+    const bool rewinds = !restarts && !sequence->is_used_up && unused != sequence->next;
+    if (rewinds) sequence->next = unused - sequence->increment;
+    VARVE_RETURN_IF_ERROR(ApplySequenceOptions(options, sequence));
+    if (rewinds) TakeNumbers(sequence, 1);
+    return absl::OkStatus();
   }));
   lake->sequences->Forget(alter.sequence->relname);
   return absl::OkStatus();
@@ -128,8 +139,7 @@ absl::StatusOr<std::string> MakeSequenceOf(const LakeTransactionRef& lake, std::
   sequence.owner_column = std::string(column);
   lake->lake->sequences->Forget(sequence.name);
   VARVE_RETURN_IF_ERROR(KeepSequence(lake, sequence));
-  const std::string name =
-      StrCat(QuotedIfNeeded(lake->lake->schema), ".", QuotedIfNeeded(sequence.name));
+  const std::string name = StrCat(QuoteName(lake->lake->schema), ".", QuoteName(sequence.name));
   return StrCat("nextval(", QuoteSqlString(name), "::regclass)");
 }
 

@@ -11,6 +11,7 @@
 #include "sql/query/query_planner.h"
 #include "sql/syntax/deparse.h"
 #include "sql/syntax/nodes.h"
+#include "sql/tables/system/definition_text.h"
 #include "sql/transaction/lake_definitions.h"
 #include "sql/values/sql_error.h"
 
@@ -50,7 +51,7 @@ std::string WithColumnNames(const std::string& query, std::span<PgQuery__Node* c
   if (names.empty()) return query;
   std::string list;
   for (const ResultColumn& column : columns) {
-    StrAppend(&list, list.empty() ? "" : ", ", QuotedIfNeeded(column.name));
+    StrAppend(&list, list.empty() ? "" : ", ", QuoteName(column.name));
   }
   return StrCat("SELECT * FROM (", query, "\n) AS query(", list, ")");
 }

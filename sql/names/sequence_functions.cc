@@ -16,25 +16,6 @@ namespace {
 
 constexpr int kMostTries = 20;
 
-// Takes up to `count` numbers and returns how many there were.
-int64_t TakeNumbers(SequenceDefinition* sequence, int64_t count) {
-  const int64_t increment = sequence->increment;
-  const bool is_rising = increment > 0;
-  // In 128 bits, where no bound is too far from another.
-  const __int128 last = is_rising ? sequence->max : sequence->min;
-  const __int128 left = (last - sequence->next) / increment + 1;
-  // The last number is taken alone, so that numbers in memory always end at the stored next one.
-  const auto taken = static_cast<int64_t>(std::clamp<__int128>(left - 1, 1, count));
-  if (taken < left) {
-    sequence->next += taken * increment;
-  } else if (sequence->is_cyclic) {
-    sequence->next = is_rising ? sequence->min : sequence->max;
-  } else {
-    sequence->is_used_up = true;
-  }
-  return taken;
-}
-
 absl::Status UsedUp(const SequenceDefinition& sequence) {
   const bool is_rising = sequence.increment > 0;
   return MakeError("2200H", StrCat("nextval: reached ", is_rising ? "maximum" : "minimum",
@@ -185,6 +166,24 @@ class SessionSequences {
 };
 
 }  // namespace
+
+int64_t TakeNumbers(SequenceDefinition* sequence, int64_t count) {
+  const int64_t increment = sequence->increment;
+  const bool is_rising = increment > 0;
+  // In 128 bits, where no bound is too far from another.
+  const __int128 last = is_rising ? sequence->max : sequence->min;
+  const __int128 left = (last - sequence->next) / increment + 1;
+  // The last number is taken alone, so that numbers in memory always end at the stored next one.
+  const auto taken = static_cast<int64_t>(std::clamp<__int128>(left - 1, 1, count));
+  if (taken < left) {
+    sequence->next += taken * increment;
+  } else if (sequence->is_cyclic) {
+    sequence->next = is_rising ? sequence->min : sequence->max;
+  } else {
+    sequence->is_used_up = true;
+  }
+  return taken;
+}
 
 absl::Status ChangeSequence(FoundSequence* found, const SequenceChange& change) {
   VARVE_RETURN_IF_ERROR(CheckMayChangeSequence(*found, privilege::kUpdate));

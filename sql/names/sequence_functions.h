@@ -27,6 +27,9 @@ struct FoundSequence {
   SequenceDefinition sequence;
 };
 
+// Takes up to `count` numbers and returns how many there were.
+int64_t TakeNumbers(SequenceDefinition* sequence, int64_t count);
+
 using SequenceChange = std::function<absl::Status(SequenceDefinition*)>;
 
 // Changes a sequence in a commit of its own, or in the transaction if that has made it.

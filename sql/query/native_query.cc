@@ -12,6 +12,7 @@
 #include "sql/query/expression.h"
 #include "sql/query/native_plan.h"
 #include "sql/query/snapshot_lookup.h"
+#include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/scalar_function.h"
 #include "sql/tables/scan_conditions.h"
@@ -203,7 +204,6 @@ class Planner {
       InferParameter(*value.param_ref, type);
     } else if (value.node_case == PG_QUERY__NODE__NODE_LIST) {
       for (const PgQuery__Node* item : ListOf(value.list->n_items, value.list->items)) {
-        InferFromCast(*item);
         if (item->node_case == PG_QUERY__NODE__NODE_PARAM_REF) {
           InferParameter(*item->param_ref, type);
         }
@@ -212,12 +212,15 @@ class Planner {
   }
   // The client is asked for $1::type as that type, wherever it stands.
   void InferFromCast(const PgQuery__Node& value) {
-    if (value.node_case != PG_QUERY__NODE__NODE_TYPE_CAST ||
-        value.type_cast->arg->node_case != PG_QUERY__NODE__NODE_PARAM_REF) {
-      return;
-    }
-    const absl::StatusOr<PgType> type = ResolveType(*value.type_cast->type_name, context_);
-    if (type.ok()) InferParameter(*value.type_cast->arg->param_ref, type->oid);
+    if (plan_->client_parameters == 0) return;
+    WalkMessages(value.base, [this](const ProtobufCMessage& message) {
+      if (message.descriptor != &pg_query__type_cast__descriptor) return true;
+      const auto& cast = reinterpret_cast<const PgQuery__TypeCast&>(message);
+      if (cast.arg->node_case != PG_QUERY__NODE__NODE_PARAM_REF) return true;
+      const absl::StatusOr<PgType> type = ResolveType(*cast.type_name, context_);
+      if (type.ok()) InferParameter(*cast.arg->param_ref, type->oid);
+      return false;
+    });
   }
   void InferParameter(const PgQuery__ParamRef& parameter, Oid type) {
     const size_t place = static_cast<size_t>(parameter.number) - 1;

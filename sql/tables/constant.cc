@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "sql/syntax/type_resolution.h"
+#include "sql/values/array_text.h"
 
 namespace varve::sql {
 namespace {
@@ -163,31 +164,15 @@ std::optional<double> NumberOf(const Constant& constant) {
 }  // namespace
 
 std::optional<std::vector<Constant>> ElementsOfArray(std::string_view text, Oid element) {
-  if (text.size() < 2 || text.front() != '{' || text.back() != '}') {
+  ArrayValue array;
+  if (!text.starts_with('{') || !ParseArray(text, &array).ok() || array.dimensions.size() > 1) {
     return std::nullopt;
   }
-  text = text.substr(1, text.size() - 2);
   std::vector<Constant> elements;
-  size_t at = 0;
-  while (at < text.size()) {
+  for (const std::optional<std::string>& value : array.elements) {
     Constant constant{.kind = Constant::Kind::kText, .type = element};
-    const bool quoted = text[at] == '"';
-    at += quoted ? 1 : 0;
-    while (at < text.size() && text[at] != (quoted ? '"' : ',')) {
-      if (text[at] == '{' && !quoted) {
-        return std::nullopt;  // an array of arrays
-      }
-      at += text[at] == '\\' ? 1 : 0;
-      if (at < text.size()) {
-        constant.text.push_back(text[at++]);
-      }
-    }
-    at += quoted ? 1 : 0;
-    if (at < text.size() && text[at] != ',') {
-      return std::nullopt;
-    }
-    ++at;
-    if (!quoted && EqualsIgnoreCase(constant.text, "null")) {
+    constant.text = value.value_or("");
+    if (!value.has_value()) {
       constant.kind = Constant::Kind::kNull;
     } else if (IsInteger(element)) {
       const auto integer = ParseNumber<int64_t>(constant.text);

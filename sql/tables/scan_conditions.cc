@@ -212,7 +212,7 @@ bool Taker::TakeArray(const PgQuery__AExpr& expression) {
   while (array->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
     const PgQuery__TypeName& type = *array->type_cast->type_name;
     const PgTypeInfo* element =
-        type.n_names == 0 || type.n_array_bounds != 1
+        type.n_names == 0 || type.n_array_bounds != 1 || type.n_typmods != 0
             ? nullptr
             : FindPgType(std::string_view(type.names[type.n_names - 1]->string->sval));
     if (element == nullptr ||

@@ -329,11 +329,12 @@ bool LakeDefinitions::HasName(std::string_view name) const {
 
 const DefaultDefinition* LakeDefinitions::UserOf(std::string_view sequence) const {
   for (const DefaultDefinition& entry : defaults_) {
-    const std::string name = QuotedIfNeeded(sequence);
-    const bool is_called = entry.expression.find("nextval(") != std::string::npos &&
-                           (entry.expression.find(StrCat(".", name, "'")) != std::string::npos ||
-                            entry.expression.find(StrCat("'", name, "'")) != std::string::npos);
-    if (is_called) return &entry;
+    for (const std::string& name : {QuotedIfNeeded(sequence), QuoteSqlName(sequence)}) {
+      const bool is_called = entry.expression.find("nextval(") != std::string::npos &&
+                             (entry.expression.find(StrCat(".", name, "'")) != std::string::npos ||
+                              entry.expression.find(StrCat("'", name, "'")) != std::string::npos);
+      if (is_called) return &entry;
+    }
   }
   return nullptr;
 }

@@ -32,10 +32,13 @@ class SequenceNumbers {
   int64_t FirstUnused(std::string_view sequence, int64_t stored) {
     const std::lock_guard lock(mutex_);
     const auto found = held_.find(sequence);
-    if (found == held_.end()) return stored;
-    const Held& held = found->second;
-    return held.next + static_cast<__int128>(held.count) * held.increment == stored ? held.next
-                                                                                    : stored;
+    return found == held_.end() ? stored : found->second.FirstUnused(stored);
+  }
+  // The same, and those from it on are no longer given out.
+  int64_t TakeBack(std::string_view sequence, int64_t stored) {
+    const std::lock_guard lock(mutex_);
+    const auto held = held_.extract(std::string(sequence));
+    return held.empty() ? stored : held.mapped().FirstUnused(stored);
   }
   // How many to take next: more of a sequence that many are taken of, since each time is a commit.
   int64_t CountToTake(std::string_view sequence) {
@@ -64,6 +67,10 @@ class SequenceNumbers {
     int64_t increment = 0;
     int64_t count = 0;
     int64_t taken = 0;  // the last time
+
+    int64_t FirstUnused(int64_t stored) const {
+      return next + static_cast<__int128>(count) * increment == stored ? next : stored;
+    }
   };
   std::mutex mutex_;  // of what follows
   std::map<std::string, Held, std::less<>> held_;

@@ -238,11 +238,40 @@ TEST(SameStatementsTest, ElementsOfArrayTexts) {
   });
 }
 
+TEST(SameStatementsTest, ArraysInScans) {
+  ExpectSame({
+      "CREATE TABLE t (s varchar)",
+      "INSERT INTO t VALUES ('ab'), (' b'), ('b'), ('NULL')",
+      "SELECT s FROM t WHERE s = ANY ('{abc}'::varchar(2)[])",
+      "SELECT s FROM t WHERE s = ANY ('{a, b}')",
+      "SELECT s FROM t WHERE s <> ALL ('{a, NULL}')",
+      "PREPARE p AS SELECT s FROM t WHERE s = ANY (CAST($1::text[] AS text[]))",
+      "EXECUTE p(ARRAY['ab'])",
+      "PREPARE q AS SELECT $1::numeric::int",
+      "EXECUTE q(1.6)",
+      "DROP TABLE t",
+  });
+}
+
+TEST(SameStatementsTest, SequencesWithCapitalsAndNewOptions) {
+  ExpectSame({
+      R"(CREATE SCHEMA "Ap"; SET search_path = "Ap"; CREATE TABLE "T" (id serial))",
+      R"(INSERT INTO "T" DEFAULT VALUES RETURNING id)",
+      R"(ALTER SEQUENCE "T_id_seq" INCREMENT 10 MAXVALUE 20)",
+      R"(INSERT INTO "T" DEFAULT VALUES RETURNING id)",
+      R"(INSERT INTO "T" DEFAULT VALUES RETURNING id)",
+      R"(CREATE VIEW v ("Id", "order") AS SELECT id, id FROM "T")",
+      R"(SELECT "Id", "order" FROM v ORDER BY 1)",
+      R"(DROP SCHEMA "Ap" CASCADE)",
+  });
+}
+
 TEST(SameStatementsTest, JsonbSubscripts) {
   ExpectSame({
       "CREATE TABLE t (j jsonb)",
       R"(INSERT INTO t VALUES ('{"a": [1, null], "0": 2}'), ('[3, 4]'), ('5'), (NULL))",
       "SELECT j['a'], j['a'][1], j[0], j[-1], j['1'], j[NULL] FROM t ORDER BY j::text",
+      "DROP TABLE t",
   });
 }
 
