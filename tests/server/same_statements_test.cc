@@ -262,7 +262,7 @@ TEST(SameStatementsTest, SequencesWithCapitalsAndNewOptions) {
       R"(INSERT INTO "T" DEFAULT VALUES RETURNING id)",
       R"(CREATE VIEW v ("Id", "order") AS SELECT id, id FROM "T")",
       R"(SELECT "Id", "order" FROM v ORDER BY 1)",
-      R"(DROP SCHEMA "Ap" CASCADE)",
+      R"(DROP VIEW v; DROP TABLE "T"; DROP SCHEMA "Ap")",
   });
 }
 
