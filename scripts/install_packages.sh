@@ -127,6 +127,9 @@ for package in "${missing[@]}"; do
   fi
 done
 
+header_packages() { dpkg-query -W -f='${db:Status-Status} ${Package} ${Version}\n' | sed -n '/^installed .*-dev /p' | sort; }
+headers_before="$(header_packages)"
+
 if ! install "${exact[@]}"; then
   # A library that is already installed in a newer build refuses the older pinned -dev package.
   say "warning: the pinned versions do not fit what is installed, taking the offered ones: ${offered[*]}"
@@ -135,6 +138,12 @@ if ! install "${exact[@]}"; then
     say "apt-get install failed"
     exit 1
   fi
+fi
+# apt may have upgraded headers too. They keep their package's old dates, so Ninja would rebuild nothing, while Clang
+# refuses what it has precompiled from the former ones.
+if [[ -n $(comm -23 <(echo "$headers_before") <(header_packages)) ]]; then
+  say "system headers were upgraded, so the next build starts over"
+  rm -f "$(dirname "$0")"/../build/*/CMakeFiles/*.dir/cmake_pch.hxx.pch
 fi
 if ((${#simulate[@]} > 0)); then
   say "would install ${#missing[@]} packages"

@@ -1,5 +1,6 @@
 """What the make targets install resolves on bare Debian 12 and 13, and CMake refuses an unsafe RocksDB."""
 
+import os
 import re
 import shutil
 import subprocess
@@ -35,6 +36,23 @@ class PackagesTest(unittest.TestCase):
         self.assertLessEqual({"clang", "librocksdb-dev"}, names)
         self.assertFalse(names & {"postgresql", "clang-tidy", "mypy", "spin", "dpkg-dev"})
 
+    def test_precompiled_headers_go_only_if_system_headers_were_upgraded(self):
+        for after, are_kept in {"installed libc6-dev 2": False,
+                                "installed libc6-dev 1\ninstalled new-dev 1": True}.items():
+            with self.subTest(after), tempfile.TemporaryDirectory() as folder:
+                precompiled = "build/release/CMakeFiles/varve_headers.dir/cmake_pch.hxx.pch"
+                files = {"scripts/install": (ROOT / "scripts/install_packages.sh").read_text(),
+                         "scripts/packages.txt": "new-dev\n", "state": "installed libc6-dev 1\n", precompiled: "",
+                         "bin/dpkg-query": "[ $# = 2 ] && cat state", "bin/apt-cache": "echo Candidate: 1",
+                         "bin/apt-get": f'case "$*" in *install*) echo "{after}" >state; esac', "bin/id": "echo 0"}
+                for name, text in files.items():
+                    Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+                    Path(folder, name).write_text(text)
+                    Path(folder, name).chmod(0o755)
+                subprocess.run(["scripts/install"], cwd=folder, check=True, capture_output=True,
+                               env={"PATH": f"{folder}/bin:{os.environ['PATH']}"})
+                self.assertEqual(Path(folder, precompiled).exists(), are_kept)
+
     def test_cmake_refuses_rocksdb_11_1_to_11_5(self):
         for version, is_refused in {"11.0.4": False, "11.1.0": True, "11.5.9": True, "11.6.0": False}.items():
             with self.subTest(version), tempfile.TemporaryDirectory() as folder:
@@ -44,8 +62,10 @@ class PackagesTest(unittest.TestCase):
                     macro(find_package name)
                       set(${{name}}_VERSION {version})
                     endmacro()
-                    macro(pkg_check_modules)
-                    endmacro()
+                    foreach(command pkg_check_modules add_library target_link_libraries)
+                      macro(${{command}})
+                      endmacro()
+                    endforeach()
                     include("{ROOT}/cmake/VarveDependencies.cmake")""")
                 done = subprocess.run(["cmake", "-P", script], capture_output=True, text=True)
                 self.assertEqual((done.returncode != 0, f"RocksDB {version} is unsafe" in done.stderr),
