@@ -37,7 +37,7 @@ DuplicateKey KeyOfHandle(const RelationSchema& relation, std::string_view handle
     }
   }
   return {.table = relation.name,
-          .constraint = StrCat(relation.name, "_pkey"),
+          .constraint = PrimaryKeyName(relation.name),
           .detail = StrCat("Key (", names, ")=(", values, ") already exists.")};
 }
 
@@ -57,6 +57,14 @@ std::vector<std::string> DeclaredKeyOf(const RelationSchema& relation) {
     names.push_back(relation.columns.column(column).name);
   }
   return names;
+}
+
+std::string PrimaryKeyName(std::string_view table) {
+  constexpr std::string_view kEnding = "_pkey";
+  constexpr size_t kLongestName = 63;
+  std::string_view kept = table.substr(0, kLongestName - kEnding.size());
+  while (kept.size() < table.size() && !IsValidUtf8(kept)) kept.remove_suffix(1);
+  return StrCat(kept, kEnding);
 }
 
 absl::StatusOr<std::optional<int64_t>> UniqueIdOf(const RelationSchema& relation,

@@ -31,6 +31,9 @@ std::vector<size_t> PrimaryKeyOf(const RelationSchema& relation);
 // The names of these columns where DuckLake declares the key; else none.
 std::vector<std::string> DeclaredKeyOf(const RelationSchema& relation);
 
+// As PostgreSQL names the primary key of a table: within 63 bytes, of whole characters.
+std::string PrimaryKeyName(std::string_view table);
+
 // The value of the relation's unique column in a handle (without its ordinal, if it has a key);
 // nullopt where it is NULL. Requires: the relation has one.
 absl::StatusOr<std::optional<int64_t>> UniqueIdOf(const RelationSchema& relation,

@@ -96,7 +96,7 @@ absl::StatusOr<RelationRef> DropConstraint(const LakeTransactionRef& lake,
     VARVE_RETURN_IF_ERROR(ForgetUniqueIndex(lake, name));
     return relation;
   }
-  if (DeclaredKeyOf(*relation).empty() || name != StrCat(relation->name, "_pkey")) {
+  if (DeclaredKeyOf(*relation).empty() || name != PrimaryKeyName(relation->name)) {
     const std::string message = NoSuchConstraint(name, relation->name);
     if (command.missing_ok == 0) {
       return MakeError(sqlstate::kUndefinedObject, message,

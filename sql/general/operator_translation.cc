@@ -301,6 +301,12 @@ absl::StatusOr<Expression> Translator::Operate(std::string_view op, Expression l
   if (op == "^@") {
     return CallFunction("starts_with", {std::move(left), std::move(right)}, location);
   }
+  if ((left.type.oid == kJsonbOid || right.type.oid == kJsonbOid) &&
+      (op.find_first_of("@?") != std::string_view::npos || op.ends_with('-'))) {
+    return ErrorAt(location, sqlstate::kFeatureNotSupported,
+                   StrCat("the operator ", op, " is not supported for jsonb"),
+                   "Use ->, ->>, #> or #>> to read a part.");
+  }
   if (op == "@>" || op == "<@" || op == "&&") {
     if (op == "<@") {
       std::swap(left, right);

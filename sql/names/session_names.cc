@@ -13,6 +13,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/duplicate_key.h"
 #include "lake/inspect/stored_bytes.h"
 #include "refs/ref_name.h"
 #include "relations/relation_directory.h"

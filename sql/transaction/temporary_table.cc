@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "catalog/duplicate_key.h"
 #include "sql/transaction/ctid.h"
 #include "sql/values/sort_key.h"
 #include "sql/values/sql_error.h"
@@ -98,7 +99,7 @@ absl::Status TemporaryTable::Check(std::span<const Datum> row, int64_t except) c
   }
   const std::optional<int64_t> holder = FindKey(row);
   if (!holder.has_value() || PlaceOfCtid(*holder) == except) return absl::OkStatus();
-  const std::string constraint = StrCat(name(), "_pkey");
+  const std::string constraint = PrimaryKeyName(name());
   return SqlError{
       .state = std::string(sqlstate::kUniqueViolation),
       .message = StrCat("duplicate key value violates unique constraint \"", constraint, "\""),

@@ -68,7 +68,7 @@ std::optional<UniqueIndexDefinition> ImplicitIndexOf(const RelationSchema& relat
   }
   return UniqueIndexDefinition{.id = UniqueIndexDefinition::kImplicit,
                                .kind = UniqueIndexDefinition::Kind::kPrimaryKey,
-                               .name = StrCat(relation.name, "_pkey"),
+                               .name = PrimaryKeyName(relation.name),
                                .table = relation.name,
                                .columns = DeclaredKeyOf(relation)};
 }

@@ -451,6 +451,19 @@ TEST(SameStatementsTest, PaddingEscapesScalarsAndReals) {
   });
 }
 
+TEST(SameStatementsTest, PrimaryKeyOfLongTableHasOneName) {
+  const std::string kept(57, 'k');
+  const std::string table = kept + "ééé";
+  ExpectSame({
+      "CREATE TABLE " + table + "(id int PRIMARY KEY)",
+      "SELECT conname::text FROM pg_constraint WHERE conname LIKE 'kkk%'",
+      "INSERT INTO " + table + " VALUES (1), (1)",
+      "INSERT INTO " + table + " VALUES (1), (1) ON CONFLICT ON CONSTRAINT " + kept +
+          "_pkey DO NOTHING",
+      "DROP TABLE " + table,
+  });
+}
+
 TEST(SameStatementsTest, SettingsHaveUnits) {
   ExpectSame({
       "SET statement_timeout='90s'",
@@ -464,6 +477,9 @@ TEST(SameStatementsTest, VarveSaysWhereItWouldAnswerOtherwise) {
       "SELECT sum(DISTINCT n) FROM (VALUES (9), (9.0)) v(n)",
       "SELECT r FROM (SELECT row(x) AS r FROM (VALUES (10), (9)) v(x)) s ORDER BY r",
       "SELECT a < b FROM (SELECT row(10, 1) AS a, row(9, 1) AS b) v",
+      "SELECT '[1]'::jsonb ? 'a'",
+      "SELECT '[1]'::jsonb @> '1'",
+      "SELECT '[1]'::jsonb - 0",
       "BEGIN; CREATE TABLE listed(a int[]); ROLLBACK",
   };
   EXPECT_THAT(Answers(BothServers::Get().varve_port, statements),

@@ -20,8 +20,6 @@ constexpr Oid kPublicSchemaOid = 2200;
 constexpr uint32_t kPartsPerRelation = 4;
 constexpr uint32_t kRelationsPerLake = uint32_t{1} << 22;
 
-constexpr size_t kMaxName = 63;  // bytes, of any name in PostgreSQL
-
 std::vector<SystemColumn> ColumnsOf(const RelationSchema& relation) {
   std::vector<SystemColumn> columns;
   for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
@@ -52,11 +50,6 @@ SystemSchemaRef SchemaOfLake(const LakeDescription& lake, std::vector<SystemRela
 }
 
 }  // namespace
-
-std::string PrimaryKeyName(std::string_view table) {
-  constexpr std::string_view kEnding = "_pkey";
-  return StrCat(table.substr(0, kMaxName - kEnding.size()), kEnding);
-}
 
 Oid OidOfRelation(uint32_t lake_number, RelationId relation, uint32_t part) {
   // Those that an open transaction has made lie between stored relations and views.

@@ -11,9 +11,6 @@
 
 namespace varve::sql {
 
-// As PostgreSQL names the primary key of a table.
-std::string PrimaryKeyName(std::string_view table);
-
 // As DescribeLake, with nothing but the table or view of this name, if there is one.
 SystemSchemaRef DescribeLakeWithOnly(std::string_view name, const RelationDirectory& relations,
                                      const LakeDescription& lake);

@@ -273,6 +273,13 @@ def test_the_only_lake_is_found_in_any_schema(tmp_path):
             varvelake.open(catalog, data)
 
 
+def test_a_wrong_method_names_the_right_one(lake):
+    with pytest.raises(varvelake.InvalidArgument, match="check_golden"):
+        lake.run("golden")
+    with pytest.raises(varvelake.InvalidArgument, match="open or connect"):
+        lake.ref("main")
+
+
 def test_what_would_lock_the_user_out_is_refused(lake):
     with pytest.raises(varvelake.InvalidArgument, match="DuckDB 1.5"):
         lake.run("migrate")
