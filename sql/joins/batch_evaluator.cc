@@ -4,6 +4,7 @@
 #include <array>
 #include <cassert>
 #include <cstring>
+#include <memory>
 #include <numeric>
 #include <string>
 #include <string_view>
@@ -101,6 +102,20 @@ std::vector<Outcomes> CompareValues(Oid type, const SelectedValues& left, Compar
   });
 }
 
+// Sets the first partner of the sorted keys that have one, in runs that both sides have.
+void MergeWithIndex(std::span<const int64_t> keys, const KeyIndex& index,
+                    std::span<uint32_t> partners) {
+  assert(keys.size() == partners.size() && index.most_partners() <= 1);
+  SortedSearch<int64_t> search(index.hashes());
+  for (auto key = keys.begin(); key != keys.end();) {
+    const std::span<const int64_t> hashes = search.From(*key);
+    if (hashes.empty()) return;
+    while (key != keys.end() && *key < hashes.front()) ++key;
+    for (auto hash = hashes.begin(); key != keys.end() && hash != hashes.end() && *key == *hash;)
+      partners[key++ - keys.begin()] = index.RowOf(std::to_address(hash++));
+  }
+}
+
 }  // namespace
 
 Selection SelectAll(size_t rows) {
@@ -188,6 +203,10 @@ void PartnerSearch::FindFirst(std::span<uint32_t> partners) {
     return;
   }
   const SelectedValues& keys = keys_.front();
+  if (SelectsAll(keys.rows, keys.column->size()) && !keys.column->HasNull() &&
+      std::ranges::is_sorted(keys.column->int64s())) {
+    return MergeWithIndex(keys.column->int64s(), index_, partners);
+  }
   auto hashes = hashes_;  // in registers
   for (size_t i = 0; i < partners.size(); ++i) {
     if (keys.is_null(i)) continue;

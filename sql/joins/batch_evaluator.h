@@ -69,7 +69,7 @@ class PartnerSearch {
     }
   }
 
-  // Sets the first partner of all keys that have one.
+  // Sets the partner of all keys that have one. Requires: none has a second.
   void FindFirst(std::span<uint32_t> partners);
 
  private:

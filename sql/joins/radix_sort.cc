@@ -4,6 +4,7 @@
 #include <array>
 #include <memory>
 #include <utility>
+#include <vector>
 
 namespace varve::sql {
 namespace {
@@ -49,6 +50,12 @@ void SortByHalfKeys(KeyOf key_of, uint32_t most, std::span<uint32_t> rows) {
     return sorted;
   };
   for (const uint32_t row : rows) next.Count(key_of(row));
+  if (most <= kDigitMask) {
+    next.EndCounting();
+    for (const uint32_t row : std::vector(rows.begin(), rows.end()))
+      rows[next.Take(key_of(row))] = row;
+    return;
+  }
   auto entries = pass([=](size_t i) { return RadixEntry{key_of(rows[i]), rows[i]}; });
   if (most >> kDigitBits > kDigitMask) entries = pass([&](size_t i) { return entries[i]; });
   next.EndCounting();
