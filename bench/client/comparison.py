@@ -20,7 +20,10 @@ class Catalog:
         self.server, self._conninfo = server, conninfo
         self._duckdb, self.data_path, self._cleanup = duckdb, data_path, cleanup
         self.duck = self.new_duck()
-        self.connection = cleanup.enter_context(contextlib.closing(Connection(conninfo)))
+        self.connection = self.new_connection()
+
+    def new_connection(self) -> Connection:
+        return self._cleanup.enter_context(contextlib.closing(Connection(self._conninfo)))
 
     def new_client(self, login: str = "") -> ReleasedClient:
         """`login` overrides parts of the connection string."""

@@ -6,9 +6,11 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
+from psycopg2.errors import UniqueViolation
+
 from . import file_lists
 from .comparison import Catalog, Comparison, Operation
-from .lakes import BIG, COLUMNS, SMALL, SNAPSHOTS, History, listed_files
+from .lakes import BIG, COLUMNS, FIRST_SNAPSHOT, SMALL, SNAPSHOTS, History, add_snapshots, listed_files
 from .released_client import NEWEST_SNAPSHOT
 
 WRITERS = 8
@@ -190,6 +192,35 @@ def insert_in_bulk(run: Comparison) -> None:
 def insert_listed_files(run: Comparison) -> None:
     commit = listed_files(100_000)
     run.time("SQL: 100,000 files in one commit, by VALUES", 1, query(lambda _: commit))
+
+
+def wait_behind(catalog: Catalog, commit: str) -> float:
+    """Of a writer that arrives just after the commit has taken its snapshot id.
+
+    A writer that committed would take that id while the long statements are parsed. This one rolls back.
+    """
+    writer = catalog.new_connection()
+    attempt = f"BEGIN; {add_snapshots(FIRST_SNAPSHOT, FIRST_SNAPSHOT, 'NULL')} ROLLBACK"
+    waited = 0.0
+    with ThreadPoolExecutor(1) as pool:
+        committed = pool.submit(catalog.connection.run, commit)
+        while not committed.done():
+            time.sleep(0.01)
+            start = time.perf_counter()
+            try:
+                writer.run(attempt)
+            except UniqueViolation:
+                writer.run("ROLLBACK")
+            waited = max(waited, time.perf_counter() - start)
+        committed.result()
+    return waited
+
+
+def write_during_listed_files(run: Comparison) -> None:
+    label = "longest wait behind a commit of 100,000 files"
+    if run.wants(label):
+        commit = listed_files(100_000)
+        run.print_row(label, [wait_behind(catalog, commit) for catalog in run.catalogs], [])
 
 
 def write_during_flush(run: Comparison) -> None:
