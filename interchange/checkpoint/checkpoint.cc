@@ -137,6 +137,10 @@ absl::Status Damaged(const std::string& directory, const std::vector<std::string
       StrCat("checkpoint ", directory, ": ", text, "; take another checkpoint"));
 }
 
+std::string DescribeMissing(const LakeSchema& schema) {
+  return StrCat("schema ", schema.Folder(), " is missing");
+}
+
 // --- Restoring -----------------------------------------------------------------------------------
 
 bool IsColumnar(const CheckpointFile& file) {
@@ -217,7 +221,7 @@ absl::StatusOr<CheckpointInfo> CheckCheckpointFiles(const std::string& directory
   for (const LakeSchema& schema : info.schemas) {
     const absl::Status checked = CheckCheckpointFiles(schema.PathIn(directory), options).status();
     if (absl::IsNotFound(checked)) {
-      problems.push_back(StrCat("schema ", schema.Folder(), " is missing"));
+      problems.push_back(DescribeMissing(schema));
     } else {
       VARVE_RETURN_IF_ERROR(checked);
     }
@@ -284,6 +288,8 @@ absl::StatusOr<CheckpointSummary> RestoreCheckpoint(const std::string& directory
   VARVE_ASSIGN_OR_RETURN(const HeldState state, CheckState(restored, summary.info));
   VARVE_RETURN_IF_ERROR(MarkAsRestored(restored));
   for (const LakeSchema& schema : summary.info.schemas) {
+    if (!IsCheckpoint(schema.PathIn(directory)))
+      return Damaged(directory, {DescribeMissing(schema)});
     VARVE_ASSIGN_OR_RETURN(
         const CheckpointSummary other,
         RestoreCheckpoint(schema.PathIn(directory), schema.PathIn(restored), options));

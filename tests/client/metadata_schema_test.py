@@ -131,9 +131,10 @@ class MetadataSchemaTest(unittest.TestCase):
             self.assert_whole(backup.name)
         shutil.rmtree(next(backups[0].glob("schemas/*.ducklake")))
         next((self.server.folder / "data" / ODD).rglob("*.parquet")).unlink()
-        for backup, cause in zip(backups, ("ducklake", "missing")):
+        for backup, cause in zip(backups, ("ducklake is missing", "missing")):
             self.assertRaisesRegex(CommandError, cause, varve, "checkpoint", "verify", backup)
-            self.assertRaises(CommandError, varve, "checkpoint", "restore", backup, f"--to={self.server.catalog('x')}")
+            with self.assertRaisesRegex(CommandError, cause):
+                varve("checkpoint", "restore", backup, f"--to={self.server.catalog('x')}")
             self.assertFalse(self.server.catalog("x").exists())
 
     def test_a_store_is_recovered_with_all_schemas(self):
