@@ -230,6 +230,10 @@ absl::StatusOr<Report> RunUnmerge(const Call& call, const Context& context, Cata
       .conclusion = {StrCat("the merge of branch '", request.branch, "', snapshots ",
                             undo.first_snapshot, " to ", undo.last_snapshot, ", ", outcome)}};
   report.warnings = undo.warnings;
+  if (undo.objects.empty()) {
+    report.warnings.push_back(StrCat("the last merge of '", request.branch,
+                                     "' has nothing to undo; 'varve restore' undoes earlier ones"));
+  }
   for (const UnmergeReport::Object& object : undo.objects) {
     report.rows.push_back(
         {object.name, std::string(object.kind), std::string(object.action), object.conflict});

@@ -52,6 +52,16 @@ def test_a_block_merges_strictly_unless_told_otherwise(lake):
     assert count(lake) == 103
 
 
+def test_an_unmerge_with_nothing_to_undo_warns(lake):
+    for _ in range(2):
+        with lake.branch("load") as load:
+            insert(load)
+    lake.run("unmerge", "load")
+    with pytest.warns(UserWarning, match="'varve restore' undoes earlier ones"):
+        lake.run("unmerge", "load")
+    assert count(lake) == 101
+
+
 def test_an_open_transaction_prevents_the_merge(lake):
     with pytest.raises(varvelake.Refused, match="uncommitted"), lake.branch("load") as load:
         insert(load)
