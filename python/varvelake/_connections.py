@@ -34,6 +34,12 @@ def is_open(connection: DuckDBPyConnection | None) -> bool:
     return False
 
 
+def is_io_error(error: Exception) -> bool:
+    import duckdb
+
+    return isinstance(error, duckdb.IOException)
+
+
 def is_in_transaction(connection: DuckDBPyConnection) -> bool:
     """This ends a pending result. A BEGIN would tell it too, but its error aborts the transaction."""
     import duckdb

@@ -8,14 +8,14 @@ import os
 import subprocess
 import time
 import warnings
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from datetime import date, timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeVar
 
 from . import _program
 from ._address import Address
-from ._connections import close_connection, is_in_transaction, is_open, new_connection
+from ._connections import close_connection, is_in_transaction, is_io_error, is_open, new_connection
 from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, InvalidArgument, NotFound, Refused, Unavailable
 from ._local_server import LocalServer, create, is_missing, stop_displaced_servers, turn_to_open
 from ._rows import Rows, report_of, rows_of
@@ -82,9 +82,7 @@ class Lake:
 
     def attach(self, connection: DuckDBPyConnection, name: str = "lake") -> DuckDBPyConnection:
         """Attaches this lake to a connection of yours, and returns that."""
-        self._check_open()
-        connection.execute(self._address.attach_statements(name, None))
-        return connection
+        return self._attach(connection.execute, name)
 
     def branch(self, name: str, *, strict: bool = True, replace: bool = False,
                lifetime: timedelta | str | None = None) -> Branch:
@@ -191,6 +189,8 @@ class Lake:
     def _call(self, command: str, arguments: Sequence[object], /, **flags: object) -> subprocess.CompletedProcess[str]:
         self._check_open()
         options: dict[str, object] = {"server": self.conninfo}
+        if flags.get("read_files") and self._server is not None:  # a server reads no files on request
+            options = {"catalog": self._server.catalog}
         if command == "sql":
             options["server"] = self._address.with_search_path().conninfo()
         elif command not in COMMANDS_OF_ALL_SCHEMAS or flags.get("slot") is not None:
@@ -206,9 +206,19 @@ class Lake:
             self._check_open()
 
     def _connect(self, data_path: str | None = None) -> DuckDBPyConnection:
-        self._check_open()
-        self._connection = new_connection(self._address.attach_statements("lake", data_path))
+        self._connection = self._attach(new_connection, "lake", data_path)
         return self._connection
+
+    def _attach(self, execute: Callable[[str], DuckDBPyConnection], name: str,
+                data_path: str | None = None) -> DuckDBPyConnection:
+        self._check_open()
+        try:
+            return execute(self._address.attach_statements(name, data_path))
+        except Exception as error:
+            if (self._parent or self)._server is None or not is_io_error(error):
+                raise
+        self._query("SELECT 1")  # waits for a private server that is restarting
+        return execute(self._address.attach_statements(name, data_path))
 
     def _is_in_transaction(self) -> bool:
         """Through any connection that this object has attached, or a cursor of one."""
@@ -306,6 +316,9 @@ def open(path: PathName, data_path: PathName | None = None, *, metadata_schema: 
             create(catalog, flags)
         server = LocalServer(catalog, flags)
         lake = attached(Lake(Address(server.parameters, metadata_schema), server), data_path)
+        if is_new and data_path is not None and os.path.isabs(data_path):
+            with contextlib.suppress(OSError):  # DuckDB reports it when it writes
+                os.makedirs(data_path, exist_ok=True)  # or the server would doubt that it sees the lake's files
     if not is_new:
         with contextlib.suppress(Error):  # a damaged lake must open, to be repaired
             lake._warn_of_files()

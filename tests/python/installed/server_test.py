@@ -8,6 +8,7 @@ import sys
 import time
 from pathlib import Path
 
+import duckdb
 import pytest
 import varvelake
 
@@ -57,6 +58,28 @@ def test_a_killed_server_is_restarted(lake):
     wait_until(lambda: server not in servers())
     assert "main.t: 100 rows" in lake.golden()
     assert "status -9" in Path("lake.varve.log").read_text()
+
+
+@pytest.mark.parametrize("attach", [varvelake.Lake.duckdb, lambda lake: lake.attach(duckdb.connect())])
+def test_attaching_waits_for_a_restart(lake, attach):
+    branch = lake.branch("load")
+    [server] = servers()
+    os.kill(server, signal.SIGKILL)
+    wait_until(lambda: server not in servers())
+    assert attach(branch).sql("SELECT count(*) FROM lake.t").fetchone() == (100,)
+
+
+def test_verify_reads_the_files_of_a_private_lake(lake):
+    assert lake.run("verify", read_files=True) == []
+    [file] = Path().rglob("*.parquet")
+    duckdb.connect().sql("SELECT 1 AS id").to_parquet(str(file))
+    with pytest.raises(varvelake.Error, match=file.name):
+        lake.run("verify", read_files=True)
+
+
+def test_a_new_lake_gets_its_data_folder(tmp_path):
+    with varvelake.open(tmp_path / "new.varve", data_path=tmp_path / "some/data"):
+        assert (tmp_path / "some/data").is_dir()
 
 
 def test_a_commit_that_has_lost_its_file_warns(lake):
