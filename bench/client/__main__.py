@@ -100,7 +100,8 @@ def main() -> None:
                     run(Comparison(f"{INLINED_ROWS:,} inlined rows", catalogs, options.only))
         if "bulk" in options.scenarios:
             bench.generate("few_tables", 10, lambda _: [])
-            for run in (operations.insert_listed_files, operations.write_during_listed_files, operations.insert_in_bulk):
+            for run in (operations.insert_listed_files, operations.write_during_listed_files,
+                        operations.insert_in_bulk):
                 with bench.serve("few_tables") as catalogs:
                     run(Comparison("A bulk insert", catalogs, options.only))
 
