@@ -82,7 +82,8 @@ class Lake:
 
     def attach(self, connection: DuckDBPyConnection, name: str = "lake") -> DuckDBPyConnection:
         """Attaches this lake to a connection of yours, and returns that."""
-        return self._attach(connection.execute, name)
+        self._attach(connection.execute, name)
+        return connection
 
     def branch(self, name: str, *, strict: bool = True, replace: bool = False,
                lifetime: timedelta | str | None = None) -> Branch:
