@@ -129,9 +129,11 @@ class MetadataSchemaTest(unittest.TestCase):
             varve("checkpoint", "verify", backup)
             varve("checkpoint", "restore", backup, f"--to={self.server.catalog(backup.name)}")
             self.assert_whole(backup.name)
-        shutil.rmtree(next(backups[0].glob("schemas/*.ducklake")))
-        next((self.server.folder / "data" / ODD).rglob("*.parquet")).unlink()
-        for backup, cause in zip(backups, ("ducklake is missing", "missing")):
+        parquet = next((self.server.folder / "data" / ODD).rglob("*.parquet"))
+        damages = ((shutil.rmtree, next(backups[0].glob("schemas/*.ducklake")), "ducklake is missing"),
+                   (lambda file: file.unlink(), parquet, "missing"))
+        for backup, (remove, path, cause) in zip(backups, damages):
+            remove(path)
             self.assertRaisesRegex(CommandError, cause, varve, "checkpoint", "verify", backup)
             with self.assertRaisesRegex(CommandError, cause):
                 varve("checkpoint", "restore", backup, f"--to={self.server.catalog('x')}")
