@@ -39,8 +39,6 @@ namespace varve::sql {
 
 namespace {
 
-constexpr std::string_view kCurrent = "current";
-
 // The same day of another month, or its last one; in UTC, as all times with a zone.
 absl::Time Plus(absl::Time time, const Interval& interval, int sign) {
   const absl::TimeZone utc = absl::UTCTimeZone();
@@ -183,7 +181,7 @@ std::vector<std::string> SessionNames::SchemasOf(std::string_view search_path) c
     const bool is_user = name == "$user";
     if (is_user) name = state_.user;  // who may be called as a schema that is no lake
     if (state_.database->FindLake(name) != nullptr ||
-        (!is_user && (name == kCurrent || name == kVarveSchema))) {
+        (!is_user && (name == kCurrentSchema || name == kVarveSchema))) {
       path.push_back(std::move(name));
     }
   }
@@ -319,7 +317,7 @@ absl::Status SessionNames::CheckHasNoAt(const PgQuery__RangeVar& name) const {
 }
 
 absl::StatusOr<LakeTransactionRef> SessionNames::InSchema(std::string_view schema) const {
-  if (schema != kCurrent && schema != kVarveSchema) return transaction_->InLake(schema);
+  if (schema != kCurrentSchema && schema != kVarveSchema) return transaction_->InLake(schema);
   const std::string path = view_.has_value() ? view_->search_path : search_path();
   VARVE_ASSIGN_OR_RETURN(const LakeRef chosen,
                          ChooseLake(*state_.database, {.search_path = path, .user = state_.user}));
@@ -334,14 +332,15 @@ absl::StatusOr<LakeTransactionRef> SessionNames::FindLake(const PgQuery__RangeVa
   if (schema.empty()) {
     schema = kPublicSchema;
     for (const std::string& candidate : SearchPath()) {
-      if (candidate == kCurrent || state_.database->FindLake(candidate) != nullptr) {
+      if (candidate == kCurrentSchema || state_.database->FindLake(candidate) != nullptr) {
         schema = candidate;
         break;
       }
     }
   }
-  VARVE_ASSIGN_OR_RETURN(LakeTransactionRef lake,
-                         schema == kCurrent ? InSchema(schema) : transaction_->InLake(schema));
+  VARVE_ASSIGN_OR_RETURN(LakeTransactionRef lake, schema == kCurrentSchema
+                                                      ? InSchema(schema)
+                                                      : transaction_->InLake(schema));
   if (lake == nullptr || lake->is_dropped) {
     return MakeErrorAt(PositionOf(name.location), sqlstate::kInvalidSchemaName,
                        StrCat("schema \"", schema, "\" does not exist"));
@@ -351,7 +350,7 @@ absl::StatusOr<LakeTransactionRef> SessionNames::FindLake(const PgQuery__RangeVa
 
 absl::StatusOr<std::shared_ptr<LakeTable>> SessionNames::FindInLake(
     std::string_view schema, std::string_view name, std::optional<SnapshotId> at) const {
-  const bool is_current = schema == kCurrent;
+  const bool is_current = schema == kCurrentSchema;
   VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, InSchema(schema));
   if (lake == nullptr || lake->is_dropped) return nullptr;
   const RelationRef relation = lake->rows.FindRelation(name);

@@ -16,6 +16,7 @@
 #include "maintenance/dated_deletes.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/system_tables.h"
+#include "sql/tables/varve/varve_tables.h"
 #include "sql/transaction/dump_session.h"
 #include "sql/transaction/second_lake.h"
 #include "sql/transaction/serializable_commit.h"
@@ -286,6 +287,11 @@ absl::Status SessionTransaction::CreateSchema(std::string_view schema) {
   }
   if (lake != nullptr || schema == kPgCatalog || schema == kInformationSchema) {
     return MakeError(sqlstate::kDuplicateSchema, StrCat("schema \"", schema, "\" already exists"));
+  }
+  if (schema == kVarveSchema || schema == kCurrentSchema) {
+    constexpr std::string_view kReservedName = "42939";
+    return MakeError(kReservedName,
+                     StrCat("schema name \"", schema, "\" is reserved for the views of a lake"));
   }
   if (caller_ != nullptr && !caller_->may_create_schemas()) {
     return MakeError(sqlstate::kInsufficientPrivilege,

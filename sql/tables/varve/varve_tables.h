@@ -32,6 +32,8 @@
 namespace varve::sql {
 
 inline constexpr std::string_view kVarveSchema = "varve";
+// DuckLake's tables with the rows of one snapshot.
+inline constexpr std::string_view kCurrentSchema = "current";
 
 struct VarveContext {
   std::shared_ptr<const Catalog> catalog;
