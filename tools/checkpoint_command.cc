@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/log.h"
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_set.h"
@@ -16,6 +17,7 @@
 #include "replication/shared_catalog_set.h"
 #include "tools/backup.h"
 #include "tools/commands.h"
+#include "tools/display_width.h"
 #include "tools/file_checks.h"
 #include "tools/findings.h"
 #include "tools/flags.h"
@@ -136,6 +138,12 @@ absl::StatusOr<ExitCode> Restore(const std::string& directory) {
   PrintCheckpoint(StrCat("restored ", directory, " to ", FLAGS_to,
                          SchemasIn(directory).empty() ? "" : ", with all schemas; public"),
                   summary);
+  for (const LakeSchema& schema : summary.info.schemas) {
+    VARVE_ASSIGN_OR_RETURN(const CheckpointInfo info, ReadCheckpointInfo(schema.PathIn(directory)));
+    const std::string line = StrCat("schema ", QuoteSqlName(schema.name), ": commit ", info.csn,
+                                    ", snapshot ", info.last_snapshot);
+    std::fputs(StrCat(OneLine(line), "\n").c_str(), stderr);
+  }
   for (const std::string& problem : summary.left_out) {
     std::fputs(StrCat("left out: ", problem, "\n").c_str(), stderr);
   }

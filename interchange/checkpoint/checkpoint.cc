@@ -137,8 +137,16 @@ absl::Status Damaged(const std::string& directory, const std::vector<std::string
       StrCat("checkpoint ", directory, ": ", text, "; take another checkpoint"));
 }
 
-std::string DescribeMissing(const LakeSchema& schema) {
-  return StrCat("schema ", schema.Folder(), " is missing");
+// As ReadCheckpointInfo. DataLoss: a schema that it lists is not there.
+absl::StatusOr<CheckpointInfo> ReadInfoOfAllSchemas(const std::string& directory) {
+  VARVE_ASSIGN_OR_RETURN(CheckpointInfo info, ReadCheckpointInfo(directory));
+  std::vector<std::string> problems;
+  for (const LakeSchema& schema : info.schemas) {
+    if (!IsCheckpoint(schema.PathIn(directory)))
+      problems.push_back(StrCat("schema ", schema.Folder(), " is missing"));
+  }
+  if (!problems.empty()) return Damaged(directory, problems);
+  return info;
 }
 
 // --- Restoring -----------------------------------------------------------------------------------
@@ -204,7 +212,7 @@ absl::StatusOr<CheckpointSummary> CreateCheckpoint(const Catalog& catalog,
 
 absl::StatusOr<CheckpointInfo> CheckCheckpointFiles(const std::string& directory,
                                                     const CheckpointOptions& options) {
-  VARVE_ASSIGN_OR_RETURN(CheckpointInfo info, ReadCheckpointInfo(directory));
+  VARVE_ASSIGN_OR_RETURN(CheckpointInfo info, ReadInfoOfAllSchemas(directory));
   ByteProgress progress(options.on_progress, info.total_bytes());
   std::vector<std::string> problems;
   for (const CheckpointFile& file : info.files) {
@@ -219,12 +227,7 @@ absl::StatusOr<CheckpointInfo> CheckCheckpointFiles(const std::string& directory
     problems.push_back(StrCat(name, " does not belong to it"));
   }
   for (const LakeSchema& schema : info.schemas) {
-    const absl::Status checked = CheckCheckpointFiles(schema.PathIn(directory), options).status();
-    if (absl::IsNotFound(checked)) {
-      problems.push_back(DescribeMissing(schema));
-    } else {
-      VARVE_RETURN_IF_ERROR(checked);
-    }
+    VARVE_RETURN_IF_ERROR(CheckCheckpointFiles(schema.PathIn(directory), options).status());
   }
   if (!problems.empty()) {
     return Damaged(directory, problems);
@@ -256,7 +259,7 @@ absl::StatusOr<CheckpointSummary> RestoreCheckpoint(const std::string& directory
                                                     const std::string& path,
                                                     const CheckpointOptions& options) {
   CheckpointSummary summary;
-  VARVE_ASSIGN_OR_RETURN(summary.info, ReadCheckpointInfo(directory));
+  VARVE_ASSIGN_OR_RETURN(summary.info, ReadInfoOfAllSchemas(directory));
   VARVE_RETURN_IF_ERROR(CheckIsOutside(path, directory, "checkpoint"));
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<WorkDirectory> work,
                          WorkDirectory::Create(path, kRestoringSuffix, "a restore"));
@@ -288,8 +291,6 @@ absl::StatusOr<CheckpointSummary> RestoreCheckpoint(const std::string& directory
   VARVE_ASSIGN_OR_RETURN(const HeldState state, CheckState(restored, summary.info));
   VARVE_RETURN_IF_ERROR(MarkAsRestored(restored));
   for (const LakeSchema& schema : summary.info.schemas) {
-    if (!IsCheckpoint(schema.PathIn(directory)))
-      return Damaged(directory, {DescribeMissing(schema)});
     VARVE_ASSIGN_OR_RETURN(
         const CheckpointSummary other,
         RestoreCheckpoint(schema.PathIn(directory), schema.PathIn(restored), options));

@@ -13,7 +13,7 @@ import urllib.request
 from unittest import mock
 
 import psycopg2
-from harness import CommandError, Server, eventually, free_port, varve
+from harness import CommandError, Server, eventually, free_port, run_varve, varve
 
 ODD = "Odd, lake"
 
@@ -103,6 +103,17 @@ class MetadataSchemaTest(unittest.TestCase):
         self.attach("public").sql('CREATE SCHEMA "of public"')
         self.assert_all_say("of public")
 
+    def test_no_lake_gets_the_name_of_a_schema_of_views(self):
+        self.start("ducklake")
+        export = self.server.folder / "export"
+        varve("export", self.ways[0], f"--to=csv:{export}")
+        for name in "varve", "current":
+            self.assertRaisesRegex(CommandError, "is reserved", self.attach, name)
+            self.assertRaisesRegex(CommandError, "is reserved", varve, "import", f"--from=csv:{export}",
+                                   f"--catalog={self.server.catalog(name)}", f"--to-schema={name}")
+            self.assertFalse(self.server.catalog(name).exists())
+        self.assert_all_say("of ducklake")
+
     def test_the_last_at_sign_of_a_warehouse_begins_its_ref(self):
         self.start("a", "a@b")
         self.server.varve("branch", "create", "b", "--metadata-schema=a")
@@ -127,7 +138,8 @@ class MetadataSchemaTest(unittest.TestCase):
                      "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
         for backup in backups:
             varve("checkpoint", "verify", backup)
-            varve("checkpoint", "restore", backup, f"--to={self.server.catalog(backup.name)}")
+            restored = run_varve("checkpoint", "restore", backup, f"--to={self.server.catalog(backup.name)}")
+            self.assertRegex(restored.stderr, f'schema "{ODD}": commit [0-9]+, snapshot 2')
             self.assert_whole(backup.name)
         parquet = next((self.server.folder / "data" / ODD).rglob("*.parquet"))
         damages = ((shutil.rmtree, next(backups[0].glob("schemas/*.ducklake")), "ducklake is missing"),
