@@ -231,8 +231,7 @@ absl::StatusOr<Report> RunUnmerge(const Call& call, const Context& context, Cata
                             undo.first_snapshot, " to ", undo.last_snapshot, ", ", outcome)}};
   report.warnings = undo.warnings;
   if (undo.objects.empty()) {
-    report.warnings.push_back(StrCat("the last merge of '", request.branch,
-                                     "' has nothing to undo; 'varve restore' undoes earlier ones"));
+    report.warnings.emplace_back("nothing was changed; 'varve restore' undoes earlier merges");
   }
   for (const UnmergeReport::Object& object : undo.objects) {
     report.rows.push_back(

@@ -57,7 +57,7 @@ def test_an_unmerge_with_nothing_to_undo_warns(lake):
         with lake.branch("load") as load:
             insert(load)
     lake.run("unmerge", "load")
-    with pytest.warns(UserWarning, match="'varve restore' undoes earlier ones"):
+    with pytest.warns(UserWarning, match="nothing was changed; 'varve restore' undoes earlier merges"):
         lake.run("unmerge", "load")
     assert count(lake) == 101
 
