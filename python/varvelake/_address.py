@@ -48,8 +48,10 @@ class Address:
             parameters.setdefault("user", os.environ.get("PGUSER", str(os.geteuid())))
         return Address(parameters, metadata_schema, parameters.pop("password", None))
 
-    def is_of_ref(self) -> bool:
-        return self.parameters["dbname"].partition("@")[2] not in ("", "main")
+    def ref(self) -> str | None:
+        """The name of the branch or tag."""
+        ref = self.parameters["dbname"].partition("@")[2].partition("~")[0]
+        return None if ref in ("", "main") else ref
 
     def of_ref(self, name: str, ref_id: int) -> Address:
         """With its id, a ref that has been replaced gives an error, not the rows of its successor."""

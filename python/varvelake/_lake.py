@@ -38,7 +38,7 @@ class Lake:
 
     def __init__(self, address: Address, server: LocalServer | None = None, parent: Lake | None = None) -> None:
         self._address = address
-        self._server = server
+        self._server: LocalServer | None = server if parent is None else parent._server  # if it is private
         self._connection: DuckDBPyConnection | None = None
         self._is_closed = False
         self._parent = parent
@@ -47,7 +47,7 @@ class Lake:
             parent._children.add(self)
 
     def __repr__(self) -> str:
-        place = self._address.parameters["dbname"] if self._server is None else self._server.catalog
+        place = self._server.catalog if self._server and not self._parent else self._address.parameters["dbname"]
         return f"<{type(self).__name__} {place}{' (closed)' * self._is_closed}>"
 
     def __enter__(self: AnyLake) -> AnyLake:
@@ -67,7 +67,7 @@ class Lake:
             child.close()
         if self._connection is not None:
             close_connection(self._connection)
-        if self._server is not None:
+        if self._server is not None and self._parent is None:
             self._server.close()
 
     @property
@@ -88,7 +88,7 @@ class Lake:
     def branch(self, name: str, *, strict: bool = True, replace: bool = False,
                lifetime: timedelta | str | None = None) -> Branch:
         """Creates a branch. As a `with` block, it is merged into main on success and kept on an error."""
-        if self._address.is_of_ref():
+        if self._address.ref() is not None:
             raise Refused("branch from main: the merge of a nested branch would publish its parent's changes too")
         try:
             [created] = self.run("branch", "create", name, replace=replace, for_=lifetime)
@@ -134,6 +134,9 @@ class Lake:
             raise InvalidArgument("pass to='1.0' or to='1.1'; DuckDB 1.5 cannot read a lake of DuckLake 1.1")
         if command == "relocate":
             arguments = tuple(absolute(str(path)) for path in arguments)
+        if command == "verify" and flags.get("read_files") and self._server is not None:  # which a server refuses
+            self._query("SELECT 1")  # fails if the ref has been replaced
+            flags |= {"server": None, "catalog": self._server.catalog, "ref": self._address.ref()}
         done = self._call(command, arguments, format="json", **flags)
         if command == "relocate" and self._connection is not None and not flags.get("dry_run"):
             close_connection(self._connection)  # it would keep the former path
@@ -155,8 +158,6 @@ class Lake:
     def _check_open(self) -> None:
         if self._is_closed:
             raise Error("this lake or branch is closed")
-        if self._parent is not None:
-            self._parent._check_open()
         if self._server is not None and not self._server.is_in_place():
             raise Unavailable(f"{self._server.catalog} was moved, removed or replaced; open the lake again")
 
@@ -190,8 +191,6 @@ class Lake:
     def _call(self, command: str, arguments: Sequence[object], /, **flags: object) -> subprocess.CompletedProcess[str]:
         self._check_open()
         options: dict[str, object] = {"server": self.conninfo}
-        if flags.get("read_files") and self._server is not None:  # a server reads no files on request
-            options = {"catalog": self._server.catalog}
         if command == "sql":
             options["server"] = self._address.with_search_path().conninfo()
         elif command not in COMMANDS_OF_ALL_SCHEMAS or flags.get("slot") is not None:
@@ -201,7 +200,7 @@ class Lake:
             try:
                 return _program.run(command, arguments, options | flags, self._address.password)
             except Unavailable as error:  # after this one, nothing has been sent
-                if not str(error).startswith("cannot reach @varve/") or time.monotonic() > deadline:
+                if self._server is None or not str(error).startswith("cannot reach ") or time.monotonic() > deadline:
                     raise
             time.sleep(0.1)
             self._check_open()
@@ -216,7 +215,7 @@ class Lake:
         try:
             return execute(self._address.attach_statements(name, data_path))
         except Exception as error:
-            if (self._parent or self)._server is None or not is_io_error(error):
+            if self._server is None or not is_io_error(error):
                 raise
         self._query("SELECT 1")  # waits for a private server that is restarting
         return execute(self._address.attach_statements(name, data_path))

@@ -62,7 +62,7 @@ def test_a_killed_server_is_restarted(lake):
 
 @pytest.mark.parametrize("attach", [varvelake.Lake.duckdb, lambda lake: lake.attach(duckdb.connect())])
 def test_attaching_waits_for_a_restart(lake, attach):
-    branch = lake.branch("load")
+    branch = lake.branch("load").ref("load")
     [server] = servers()
     os.kill(server, signal.SIGKILL)
     wait_until(lambda: server not in servers())
@@ -75,6 +75,21 @@ def test_verify_reads_the_files_of_a_private_lake(lake):
     duckdb.connect().sql("SELECT 1 AS id").to_parquet(str(file))
     with pytest.raises(varvelake.Error, match=file.name):
         lake.run("verify", read_files=True)
+
+
+def test_verify_reads_the_files_of_a_branch(lake):
+    before = set(Path().rglob("*.parquet"))
+    branch = lake.branch("load")
+    branch.duckdb().sql("INSERT INTO t FROM range(50)")
+    [file] = set(Path().rglob("*.parquet")) - before
+    duckdb.connect().sql("SELECT 1 AS id").to_parquet(str(file))
+    assert lake.run("verify", read_files=True) == []
+    with pytest.raises(varvelake.Error, match=file.name):
+        branch.run("verify", read_files=True)
+
+
+def test_heal_reads_files_through_the_private_server(lake):
+    assert lake.run("heal", read_files=True) == []
 
 
 def test_a_new_lake_gets_its_data_folder(tmp_path):
