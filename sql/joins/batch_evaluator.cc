@@ -105,7 +105,7 @@ std::vector<Outcomes> CompareValues(Oid type, const SelectedValues& left, Compar
 // Sets the first partner of the sorted keys that have one, in runs that both sides have.
 void MergeWithIndex(std::span<const int64_t> keys, const KeyIndex& index,
                     std::span<uint32_t> partners) {
-  assert(keys.size() == partners.size() && index.most_partners() <= 1);
+  assert(keys.size() == partners.size());
   SortedSearch<int64_t> search(index.hashes());
   for (auto key = keys.begin(); key != keys.end();) {
     const std::span<const int64_t> hashes = search.From(*key);
@@ -192,7 +192,7 @@ PartnerSearch::PartnerSearch(const JoinSource& source, const SourceRows& rows,
 }
 
 void PartnerSearch::FindFirst(std::span<uint32_t> partners) {
-  assert(partners.size() == keys_.front().rows.size());
+  assert(partners.size() == keys_.front().rows.size() && index_.most_partners() <= 1);
   if (keys_.size() > 1) {
     for (size_t i = 0; i < partners.size(); ++i) {
       ForEach(i, [&](uint32_t row) {
