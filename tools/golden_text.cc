@@ -98,10 +98,11 @@ absl::Status AddDefinitions(const ReadView& view, FactsByObject* facts) {
     const std::string value = column.default_value.value_or("NULL");  // DuckLake stores both alike
     // DuckDB stores an added field as NOT NULL, and enforces that only of top-level columns.
     const bool is_nullable = column.is_nested || column.nullable.value_or(true);
+    const std::string default_value =
+        StrCat(" default ", column.has_expression ? "expression " : "", QuoteOnOneLine(value));
     (*facts)[GoldenName(column.schema, column.table)].push_back(
         StrCat("column ", GoldenWord(column.name, "_."), " ", GoldenWord(column.type, "_(), "),
-               is_nullable ? "" : " not null",
-               value == "NULL" ? "" : " default " + QuoteOnOneLine(value)));
+               is_nullable ? "" : " not null", value == "NULL" ? "" : default_value));
   }
   VARVE_ASSIGN_OR_RETURN(const auto views, ListViews(view, ""));
   for (const ViewListing& one : views) {

@@ -20,6 +20,7 @@ struct Column {
   std::string type;
   std::optional<bool> nullable;
   std::optional<std::string> default_value;
+  bool has_expression = false;
 };
 
 // One table's columns by the id of their parent; -1: top level.
@@ -36,12 +37,13 @@ absl::StatusOr<ColumnsByParent> ReadColumns(const ReadView& view, int64_t table_
                    Column column{.order = row.Int(0),
                                  .id = row.Int(1),
                                  .name = std::string(row.Text(2)),
-                                 .type = std::string(row.Text(3))};
+                                 .type = std::string(row.Text(3)),
+                                 .has_expression = row.Text(6) == "expression"};
                    if (!row.IsNull(4)) {
                      column.nullable = row.Bool(4);
                    }
                    // A column without a default has the literal NULL for one.
-                   if (!row.IsNull(5) && (row.Text(5) != "NULL" || row.Text(6) == "expression")) {
+                   if (!row.IsNull(5) && (row.Text(5) != "NULL" || column.has_expression)) {
                      column.default_value = row.Text(5);
                    }
                    columns[row.Int(7, kNoParent)].push_back(std::move(column));
@@ -88,7 +90,8 @@ void AppendColumns(const ColumnsByParent& columns, int64_t parent, std::string_v
                     .type = ComposedType(columns, column),
                     .nullable = column.nullable,
                     .default_value = column.default_value,
-                    .is_nested = parent != kNoParent});
+                    .is_nested = parent != kNoParent,
+                    .has_expression = column.has_expression});
     AppendColumns(columns, column.id, name, table, out);
   }
 }

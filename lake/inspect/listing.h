@@ -69,6 +69,7 @@ struct ColumnListing {
   std::optional<bool> nullable;
   std::optional<std::string> default_value;
   bool is_nested = false;
+  bool has_expression = false;  // as its default, and no literal
 };
 
 // A remark on a table, a view, or a column of either. Those of schemas and macros are not listed:
