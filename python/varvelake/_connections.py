@@ -56,6 +56,7 @@ def is_in_transaction(connection: DuckDBPyConnection) -> bool:
 def close_connection(connection: DuckDBPyConnection) -> None:
     import duckdb
 
-    with contextlib.suppress(duckdb.ConnectionException):
+    with contextlib.suppress(duckdb.Error):
         connection.interrupt()  # after Ctrl-C, its threads go on with the query
+        connection.rollback()  # one that fails within close, as after a crash of the server, aborts the process
     connection.close()

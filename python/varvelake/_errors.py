@@ -53,6 +53,8 @@ def error_of(exit_code: int, message: str) -> Error:
         return InvalidArgument(f"{several[1]}; pass metadata_schema")
     if command := re.match(r"varve: (varve .*) has no flag --(format|metadata-schema|server);", message):
         return InvalidArgument(f"run cannot call this command; use '{command[1]}' in a shell")
+    if flag := re.match(r"varve: unexpected argument '-+([a-z-]+)", message):
+        return InvalidArgument(f"run takes flags as keywords: {flag[1].replace('-', '_')}=…")
     if re.match(r"varve: (permission denied|cannot log in to .*password)", message):
         exit_code = REFUSED
     kinds = {2: InvalidArgument, 3: NotFound, 4: NotFound, 6: Unavailable, 9: AlreadyExists, REFUSED: Refused}

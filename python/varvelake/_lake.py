@@ -111,6 +111,11 @@ class Lake:
 
     def merge(self, name: str, *, strict: bool = True) -> Rows:
         """Publishes a branch on main, and drops it. With `strict`, a table that both have loaded is a Conflict."""
+        for handle in self._root()._handles():
+            with contextlib.suppress(NotFound):  # it is of an earlier branch with this name
+                if handle._address.ref() == name and handle._is_in_transaction():
+                    raise Refused(f"branch {name!r} was not merged: a connection has an uncommitted transaction "
+                                  "or an unread result; commit it, or close its cursor")
         try:
             return self.run("merge", name, strict=strict)
         except Refused as refusal:
@@ -136,7 +141,7 @@ class Lake:
             arguments = tuple(absolute(str(path)) for path in arguments)
         if command == "verify" and flags.get("read_files") and self._server is not None:  # which a server refuses
             self._query("SELECT 1")  # fails if the ref has been replaced
-            flags |= {"server": None, "catalog": self._server.catalog, "ref": self._address.ref()}
+            flags = {"server": None, "catalog": self._server.catalog, "ref": self._address.ref()} | flags
         done = self._call(command, arguments, format="json", **flags)
         if command == "relocate" and self._connection is not None and not flags.get("dry_run"):
             close_connection(self._connection)  # it would keep the former path
@@ -154,6 +159,13 @@ class Lake:
         done = self._call("golden", [], check=os.fspath(file), **snapshot_flag("at", at))
         if done.returncode == FINDINGS:
             raise GoldenMismatch(done.stdout)
+
+    def _root(self) -> Lake:
+        return self if self._parent is None else self._parent._root()
+
+    def _handles(self) -> list[Lake]:
+        """This one, and all that were opened from it."""
+        return [self, *(handle for child in self._children for handle in child._handles())]
 
     def _check_open(self) -> None:
         if self._is_closed:
@@ -200,8 +212,11 @@ class Lake:
             try:
                 return _program.run(command, arguments, options | flags, self._address.password)
             except Unavailable as error:  # after this one, nothing has been sent
-                if self._server is None or not str(error).startswith("cannot reach ") or time.monotonic() > deadline:
+                if self._server is None or not str(error).startswith("cannot reach "):
                     raise
+                if time.monotonic() > deadline:
+                    raise Unavailable(f"the server has ended (see {self._server.catalog}.log); "
+                                      "open the lake again") from error
             time.sleep(0.1)
             self._check_open()
 
@@ -222,11 +237,15 @@ class Lake:
 
     def _is_in_transaction(self) -> bool:
         """Through any connection that this object has attached, or a cursor of one."""
+        self._query("SELECT 1")  # fails if its ref is gone
         if is_open(self._connection) and is_in_transaction(self._connection):
             return True
         query = ("SELECT pid FROM pg_stat_activity WHERE application_name = current_setting('application_name')"
                  " AND pid <> pg_backend_pid() AND state <> 'idle'")
         return bool(self._query(query))
+
+    def _start_of_private_server(self) -> Rows | None:
+        return None if self._server is None else self._query("SELECT pg_postmaster_start_time()")
 
     def _query(self, query: str) -> Rows:
         return self.run("sql", c=query)
@@ -239,6 +258,7 @@ class Branch(Lake):
         super().__init__(address, parent=source)
         self.name = name
         self._strict = strict
+        self._server_start = source._start_of_private_server()
         self._is_gone = False
 
     def __exit__(self, kind: type[BaseException] | None, error: object, traceback: object) -> None:
@@ -251,16 +271,14 @@ class Branch(Lake):
     def publish(self) -> Rows:
         """Merges it into main now, and closes it."""
         assert self._parent is not None
-        database = self._address.parameters["dbname"]
-        handles = [one for one in self._parent._children if one._address.parameters["dbname"] == database]
         try:
-            is_in_use = any(one._is_in_transaction() for one in handles)
+            self._query("SELECT 1")
         except NotFound:
             raise NotFound(f"branch {self.name!r} has expired, or was merged, dropped, replaced or updated through "
                            f"another call; after an update, use lake.merge({self.name!r})") from None
-        if is_in_use:
-            raise Refused(f"branch {self.name!r} was not merged: a connection has an uncommitted transaction "
-                          "or an unread result; commit it, or close its cursor")
+        if self._parent._start_of_private_server() != self._server_start:
+            raise Refused(f"branch {self.name!r} was not merged: the server has restarted, which rolls open "
+                          f"transactions back; check the branch, then use lake.merge({self.name!r})")
         report = self.merge(self.name, strict=self._strict)
         self._is_gone = True
         self.close()

@@ -35,7 +35,7 @@ class LocalServer:
             self.parameters["requirepeer"] = pwd.getpwuid(os.geteuid()).pw_name
         self._process = os.getpid()
         # A bare descriptor, which no garbage collection closes: connections may outlive this object.
-        self._descriptor, greeting = join(f"\0varvelake/{os.geteuid()}/{identity}", catalog, flags)
+        self._descriptor, greeting = join(f"\0varvelake/{os.geteuid()}/{identity}", catalog, with_defaults(flags))
         self.catalog = catalog
         self._directory = os.open(catalog, os.O_PATH)  # so that no other catalog gets its identity
         joined.add(self)
@@ -76,6 +76,12 @@ def stop_displaced_servers() -> None:
     for server in list(joined):
         if not server.is_in_place():
             server.leave()
+
+
+def with_defaults(flags: list[str]) -> list[str]:
+    """A server that writes into the data path also claims it, so that no other lake takes its files for orphans."""
+    is_decided = any(flag.startswith("--write-delete-files") or flag == "--forbid-new-files" for flag in flags)
+    return flags if is_decided else [*flags, "--write-delete-files"]
 
 
 def is_in_effect(flag: str, running: list[str]) -> bool:

@@ -15,6 +15,7 @@ from ._errors import FINDINGS, InvalidArgument, error_of
 __tracebackhide__ = True  # pytest would print arguments, which have passwords
 
 PROGRAM = Path(__file__).resolve().parent / "bin" / "varve"
+LONGEST_WORD = 128 * 1024  # of a command line on Linux
 
 
 def text_of(value: object) -> str:
@@ -43,8 +44,10 @@ def run(command: str, arguments: Sequence[object], options: Mapping[str, object]
     if answer is not None and ("\n" in answer or tuple(arguments[:1]) not in (("add",), ("passwd",))):
         raise InvalidArgument("password= is for user add and user passwd, and takes one line")
     environment = dict(os.environ) | ({} if password is None else {"PGPASSWORD": password})
-    done = subprocess.run([str(PROGRAM), command, *flags_of(options), "--", *map(text_of, arguments)],
-                          env=environment, input=answer or "", capture_output=True,
+    words = [command, *flags_of(options), "--", *map(text_of, arguments)]
+    if any("\0" in word or len(os.fsencode(word)) >= LONGEST_WORD for word in words):
+        raise InvalidArgument(f"an argument has a NUL character, or {LONGEST_WORD // 1024} kB or more")
+    done = subprocess.run([str(PROGRAM), *words], env=environment, input=answer or "", capture_output=True,
                           encoding="utf-8", errors="surrogateescape")
     if done.returncode not in (0, FINDINGS):
         raise error_of(done.returncode, done.stderr)

@@ -88,13 +88,32 @@ def test_an_aborted_one_prevents_it_too(lake):
 
 @pytest.mark.parametrize("connect", [lambda lake, load: load.duckdb().cursor(),
                                      lambda lake, load: load.attach(duckdb.connect()),
-                                     lambda lake, load: lake.ref("load").duckdb()])
+                                     lambda lake, load: lake.ref("load").duckdb(),
+                                     lambda lake, load: load.ref("load").duckdb()])
 def test_so_does_that_of_another_connection(lake, connect):
     with pytest.raises(varvelake.Refused, match="uncommitted"), lake.branch("load") as load:
         insert(load)
         other = connect(lake, load)
         other.execute("BEGIN; INSERT INTO lake.t VALUES (4)")
     assert count(lake) == 100
+
+
+def test_and_it_prevents_a_merge_by_name_unless_its_branch_was_replaced(lake):
+    lake.branch("load").duckdb().execute("BEGIN; INSERT INTO t VALUES (4)")
+    with pytest.raises(varvelake.Refused, match="uncommitted"):
+        lake.merge("load")
+    insert(lake.branch("load", replace=True))
+    lake.merge("load")
+    assert count(lake) == 101
+
+
+@pytest.mark.parametrize("arguments, flags, cause", [(("verify", "--read-files"), {}, "read_files="),
+                                                     (("undrop", "a\0b"), {}, "NUL"),
+                                                     (("sql",), {"c": "SELECT 1" + " " * 200_000}, "128 kB")],
+                         ids=["flag", "nul", "long"])
+def test_a_call_that_makes_no_command_line(lake, arguments, flags, cause):
+    with pytest.raises(varvelake.InvalidArgument, match=cause):
+        lake.run(*arguments, **flags)
 
 
 def test_a_cursor_writes_to_the_lake_and_a_half_read_result_prevents_no_merge(lake):

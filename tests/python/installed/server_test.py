@@ -52,10 +52,41 @@ def test_the_last_close_waits_for_the_server(lake):
     assert not servers()
 
 
-def test_a_killed_server_is_restarted(lake):
+def kill_server():
     [server] = servers()
     os.kill(server, signal.SIGKILL)
     wait_until(lambda: server not in servers())
+
+
+def test_a_restart_keeps_the_branch_of_a_block(lake):
+    with pytest.raises(varvelake.Refused, match="restarted"), lake.branch("load") as load:
+        load.duckdb().sql("INSERT INTO t VALUES (1)")
+        other = load.attach(duckdb.connect()).execute("BEGIN; INSERT INTO lake.t FROM range(50)")
+        kill_server()
+    pytest.raises(duckdb.Error, other.commit)
+    assert "main.t: 100 rows" in lake.golden()
+    assert "main.t: 101 rows" in lake.ref("load").golden()
+
+
+def test_a_transaction_that_has_lost_its_server_is_closed(lake):
+    lake.duckdb().execute("BEGIN; INSERT INTO t FROM range(50)")
+    kill_server()
+    lake.close()
+    with varvelake.open("lake.varve") as reopened:
+        assert "main.t: 100 rows" in reopened.golden()
+
+
+def test_lakes_with_one_data_path_keep_each_others_files(lake):
+    with varvelake.open("other.varve", data_path="data") as other:
+        other.duckdb().sql("CREATE TABLE t AS SELECT range AS id FROM range(100)")
+        for one in lake, other:
+            with pytest.raises(duckdb.Error, match="another lake has files"):
+                one.duckdb().execute("CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
+        assert [one.duckdb().sql("SELECT sum(id) FROM t").fetchone() for one in (lake, other)] == [(4950,)] * 2
+
+
+def test_a_killed_server_is_restarted(lake):
+    kill_server()
     assert "main.t: 100 rows" in lake.golden()
     assert "status -9" in Path("lake.varve.log").read_text()
 
@@ -63,9 +94,7 @@ def test_a_killed_server_is_restarted(lake):
 @pytest.mark.parametrize("attach", [varvelake.Lake.duckdb, lambda lake: lake.attach(duckdb.connect())])
 def test_attaching_waits_for_a_restart(lake, attach):
     branch = lake.branch("load").ref("load")
-    [server] = servers()
-    os.kill(server, signal.SIGKILL)
-    wait_until(lambda: server not in servers())
+    kill_server()
     assert attach(branch).sql("SELECT count(*) FROM lake.t").fetchone() == (100,)
 
 
@@ -86,6 +115,8 @@ def test_verify_reads_the_files_of_a_branch(lake):
     assert lake.run("verify", read_files=True) == []
     with pytest.raises(varvelake.Error, match=file.name):
         branch.run("verify", read_files=True)
+    with pytest.raises(varvelake.Error, match=file.name):
+        lake.run("verify", ref="load", read_files=True)
 
 
 def test_heal_reads_files_through_the_private_server(lake):
