@@ -1,13 +1,24 @@
 #include "sql/transaction/chosen_lake.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/lake_choice.h"
+#include "sql/tables/system/system_tables.h"
+#include "sql/tables/varve/varve_tables.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
+namespace {
+
+bool HasOnlyViews(std::string_view schema) {
+  return schema == kCurrentSchema || schema == kVarveSchema || schema == kInformationSchema ||
+         schema.starts_with("pg_");
+}
+
+}  // namespace
 
 absl::StatusOr<LakeRef> ChooseLake(const Database& database, const LakeChoice& choice) {
   if (choice.schema.has_value()) {
@@ -16,21 +27,26 @@ absl::StatusOr<LakeRef> ChooseLake(const Database& database, const LakeChoice& c
                      StrCat("schema \"", *choice.schema, "\" does not exist"));
   }
   LakeRef named_without_lake;
-  for (const std::string& name : NamesOnSearchPath(choice.search_path)) {
+  std::string unknown;
+  const std::vector<std::string> path = NamesOnSearchPath(choice.search_path);
+  for (const std::string& name : path) {
     const bool is_user = name == "$user";
-    LakeRef found = database.FindLake(is_user             ? choice.user
-                                      : name == "current" ? kPublicSchema
-                                                          : name);
+    LakeRef found = database.FindLake(is_user ? choice.user : name);
+    if (found == nullptr && !is_user && !HasOnlyViews(name)) unknown = name;
     if (found == nullptr) continue;
     if (HoldsLake(*found->catalog)) return found;
     // These two are on every session's path.
     if (!is_user && found->number != 0 && named_without_lake == nullptr) named_without_lake = found;
   }
-  if (named_without_lake != nullptr) return named_without_lake;
+  const bool reads_public =
+      std::ranges::count(path, kCurrentSchema) > 0 && HoldsLake(*database.DefaultLake()->catalog);
+  if (named_without_lake != nullptr)
+    return reads_public ? database.DefaultLake() : named_without_lake;
   std::vector<std::string> with_lakes;
   for (const LakeRef& lake : database.lakes()) {
     if (HoldsLake(*lake->catalog)) with_lakes.push_back(lake->schema);
   }
+  if (!unknown.empty() && with_lakes.size() > 1) return ChooseLake(database, {.schema = unknown});
   const absl::StatusOr<std::string> only = ChooseUnnamedLake(with_lakes);
   if (!only.ok())
     return MakeError(sqlstate::kInvalidParameterValue, std::string(MessageOf(only.status())));

@@ -19,7 +19,8 @@ struct LakeChoice {
 };
 
 // That of `schema`, else the first on the search path, else as in catalog/lake_choice.h.
-// Errors: 3F000 (no such schema), 22023 (there are several).
+// Errors: 3F000 (no such schema; of one on the path, if there are several lakes),
+// 22023 (there are several).
 absl::StatusOr<LakeRef> ChooseLake(const Database& database, const LakeChoice& choice = {});
 
 }  // namespace varve::sql

@@ -164,15 +164,4 @@ std::vector<std::string> NamesOnSearchPath(std::string_view search_path) {
   }
 }
 
-LakeRef LakeOnSearchPath(const Database& database, std::string_view search_path,
-                         const std::string& user) {
-  for (const std::string& schema : NamesOnSearchPath(search_path)) {
-    if (schema == "current") {
-      break;  // the public lake as it is now
-    }
-    if (LakeRef lake = database.FindLake(schema == "$user" ? user : schema)) return lake;
-  }
-  return database.DefaultLake();
-}
-
 }  // namespace varve::sql

@@ -117,8 +117,4 @@ class Database : public std::enable_shared_from_this<Database> {
 // Without their quotes.
 std::vector<std::string> NamesOnSearchPath(std::string_view search_path);
 
-// The lake in which a session looks for unqualified relations.
-LakeRef LakeOnSearchPath(const Database& database, std::string_view search_path,
-                         const std::string& user);
-
 }  // namespace varve::sql

@@ -102,6 +102,13 @@ class MetadataSchemaTest(unittest.TestCase):
             self.assert_all_say(f"of {schema}", schema)
         self.attach("public").sql('CREATE SCHEMA "of public"')
         self.assert_all_say("of public")
+        query = "SELECT schema_name FROM current.ducklake_schema WHERE schema_id > 0"
+        for path, lake in {"current, ducklake": "ducklake", "current, state": "public", "current": "public",
+                           "varve, pg_catalog": "public", "nowhere, ducklake": "ducklake"}.items():
+            self.assertEqual(self.server.sql(f"SET search_path = {path}; {query}"), [(f"of {lake}",)], path)
+        for path in '"Ducklake"', 'current, "Ducklake"':
+            self.assertRaisesRegex(psycopg2.Error, '"Ducklake" does not exist', self.server.sql,
+                                   f"SET search_path = {path}; SELECT * FROM varve.restore('t', to_snapshot => 1)")
 
     def test_no_lake_gets_the_name_of_a_schema_of_views(self):
         self.start("ducklake")
