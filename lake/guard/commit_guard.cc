@@ -16,6 +16,7 @@
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/flush_rules.h"
 #include "lake/guard/invariants.h"
+#include "lake/guard/not_null_rules.h"
 #include "lake/guard/violation.h"
 #include "lake/inspect/violation_counts.h"
 
@@ -27,6 +28,7 @@ absl::Status CheckGuardRules(const CommitView& commit, ReverseIndex* index) {
   if (is_clean_up) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckConflictsSinceBase(commit));
   VARVE_RETURN_IF_ERROR(CheckFlushIsWhole(commit));
+  VARVE_RETURN_IF_ERROR(CheckNewNotNulls(commit));
   return CheckInvariants(commit, index);
 }
 

@@ -14,6 +14,7 @@
 #include "catalog/snapshot_counters.h"
 #include "lake/guard/client_commit.h"
 #include "lake/guard/commit_effects.h"
+#include "lake/guard/not_null_rules.h"
 #include "lake/guard/violation.h"
 #include "relations/inlined_names.h"
 #include "store/version_cursor.h"
@@ -23,23 +24,6 @@ namespace varve {
 namespace {
 
 constexpr std::string_view kSameFileRule = "same-file";
-
-bool HoldsFalse(const Datum& value) {
-  return value == Datum::Bool(false);
-}
-
-// Whether the row sets NOT NULL on a column whose statistics do not rule out a NULL.
-absl::StatusOr<bool> ForbidsPossibleNulls(const CommitView& commit, const VisitedRow& column) {
-  if (!column.is_live() || !HoldsFalse(column.Value("nulls_allowed"))) return false;
-  const auto was_false = [&](RelationId relation, std::string_view flag) {
-    return commit.AnyRow(CommitView::Side::kBefore, relation, {column.Key(0), column.Key(1)},
-                         VersionSet::kLive,
-                         [&](const VisitedRow& row) { return HoldsFalse(row.Value(flag)); });
-  };
-  VARVE_ASSIGN_OR_RETURN(const bool was_not_null, was_false(kColumn, "nulls_allowed"));
-  VARVE_ASSIGN_OR_RETURN(const bool has_no_nulls, was_false(kTableColumnStats, "contains_null"));
-  return !was_not_null && !has_no_nulls;
-}
 
 // A flush moves deletes that the other commit has seen, so the two name no row twice. Refusing
 // the pair would starve flushes in a table with frequent small deletes.

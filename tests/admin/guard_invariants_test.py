@@ -43,6 +43,10 @@ def column(number, name, kind="int32", table=2, begin=5, order=None, parent="NUL
                          f" {parent}, NULL, NULL")
 
 
+def not_null(added_column):
+    return added_column.replace("true", "false")
+
+
 def table(number, name, begin=5, schema=1, version=3):
     return (add("table", f"{number}, {UUID}, {begin}, NULL, {schema}, '{name}', 'p{number}/', true")
             + add("schema_versions", f"{begin}, {version}, {number}"))
@@ -104,6 +108,7 @@ HISTORY = [
 
 DDL = snapshot("altered_table:2", 1, objects=9)
 ALTER = DDL + add("schema_versions", "5, 3, 2")
+REQUIRE_V = ALTER + end("column", "table_id = 2 AND column_id = 2") + not_null(column(2, "v", "varchar"))
 DATA = snapshot("inserted_into_table:2", files=9)
 INSERT = DATA + change("table_stats", "record_count = record_count + 100, next_row_id = next_row_id + 100")
 MERGE = (snapshot("merge_adjacent:2", files=9) + data_file(9, 100, begin=2) + file_stats(9, 100, 199)
@@ -148,6 +153,9 @@ MISTAKES = {
     "name-repeated": [ALTER + column(3, "V"), DDL + view(9, "Unique_Conflicts"), DDL + view(9, "x") + view(10, "x"),
                       DDL + add("schema", f"9, {UUID}, 5, NULL, 'S', 'z/', true"), change("table", "table_name = 'w'"),
                       DDL + add("macro", "1, 9, 'm', 5, NULL") + add("macro_impl", "9, 0, 'duckdb', '1', 'scalar'")],
+    "null-in-not-null-column": [ALTER + not_null(column(3, "z")),
+                                REQUIRE_V + add("file_column_stats", "2, 2, 2, 9, 79, 21, 'a', 'b', NULL, NULL"),
+                                REQUIRE_V + change("inlined_data_2_1", "v = NULL", "row_id = 301")],
     "column-order-repeated": [ALTER + column(3, "z", order=2)],
     "unknown-type": [ALTER + column(3, "z", "number")],
     "unknown-transform": [change("partition_column", "transform = 'week'")],
@@ -201,6 +209,8 @@ MISTAKES = {
 
 HARMLESS = {
     "insert": INSERT + data_file(9, 302) + file_stats(9, 1, 500) + change("table_column_stats", "max_value = '500'"),
+    "NULLs that may all be deleted": REQUIRE_V + add("file_column_stats", "2, 2, 2, 9, 80, 20, 'a', 'b', NULL, NULL"),
+    "a required column with a default": ALTER + not_null(column(3, "z")).replace("NULL, NULL, false", "7, 7, false"),
     "finer bounds than the column": ALTER + column(9, "at", "timestamp_s")
     + add("table_column_stats", "2, 9, true, NULL, '2020-01-01 00:00:00.123', '2020-01-01 00:00:01.5', NULL"),
     "changes ahead of their snapshot": add("snapshot_changes", "5, 'later', NULL, NULL, NULL"),

@@ -30,6 +30,16 @@ class SdkTest(unittest.TestCase):
         self.sdk("connect().table('t').write_polars(rows([1]))")
         self.assertEqual(self.duck("FROM t WHERE day IS NULL"), [(1, None)])
 
+    def test_a_column_with_nulls_does_not_become_not_null(self):
+        for rows in 3, 50:  # inlined, and in a file
+            self.duck(f"""CREATE OR REPLACE TABLE n AS SELECT NULL::INT AS widened, range AS id FROM range({rows});
+                ALTER TABLE n ALTER widened TYPE BIGINT; ALTER TABLE n ADD added INT""")
+            for column in "widened", "added":
+                change = f"connect().table('n').update_column_nullability('{column}', False)"
+                self.assertRaisesRegex(Exception, "null-in-not-null-column|InvalidNullability", self.sdk, change)
+            self.duck("UPDATE n SET id = id + 1")
+        self.server.varve("verify", "--read-files")
+
     def test_polars_ducklake_reads_its_files(self):
         self.assertEqual(self.sdk("""
             from polars_ducklake import scan_ducklake

@@ -1,0 +1,47 @@
+#include "lake/guard/not_null_rules.h"
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string_view>
+
+#include "base/status.h"
+#include "base/strings.h"
+#include "lake/guard/violation.h"
+#include "lake/live_nulls.h"
+#include "lake/verify/rules.h"
+
+namespace varve {
+
+absl::StatusOr<bool> ForbidsPossibleNulls(const CommitView& commit, const VisitedRow& column) {
+  if (!column.is_live() || column.Value("nulls_allowed") != Datum::Bool(false)) return false;
+  const auto was_false = [&](RelationId relation, std::string_view flag) {
+    return commit.AnyRow(
+        CommitView::Side::kBefore, relation, {column.Key(0), column.Key(1)}, VersionSet::kLive,
+        [&](const VisitedRow& row) { return row.Value(flag) == Datum::Bool(false); });
+  };
+  VARVE_ASSIGN_OR_RETURN(const bool was_not_null, was_false(kColumn, "nulls_allowed"));
+  VARVE_ASSIGN_OR_RETURN(const bool has_no_nulls, was_false(kTableColumnStats, "contains_null"));
+  return !was_not_null && !has_no_nulls;
+}
+
+absl::Status CheckNewNotNulls(const CommitView& commit) {
+  if (!commit.adds_one_snapshot()) return absl::OkStatus();  // a dump may hold a damaged lake
+  std::map<int64_t, std::set<int64_t>> columns;              // by table
+  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kColumn, [&](const VisitedRow& row) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const bool is_at_risk, ForbidsPossibleNulls(commit, row));
+    if (is_at_risk) columns[row.Key(0)].insert(row.Key(1));
+    return absl::OkStatus();
+  }));
+  for (const auto& [table, ids] : columns) {
+    VARVE_ASSIGN_OR_RETURN(const auto nulls, FindLiveNulls(commit, table, ids));
+    if (nulls.empty()) continue;
+    return InvalidCommit(InfoOf(Rule::kNullInNotNullColumn).name,
+                         StrCat("column ", nulls.begin()->first, " of table ", table,
+                                " becomes NOT NULL, but has a NULL in ", nulls.begin()->second),
+                         "update or delete those rows first");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace varve

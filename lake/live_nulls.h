@@ -1,0 +1,22 @@
+// NULLs that the catalog proves to be in live rows. It does not read files.
+//
+// Cost: the table's live files, their statistics of these columns, and its live inlined rows.
+// Thread-safety: as the view.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "catalog/commit_view.h"
+
+namespace varve {
+
+// For each of the columns that has one after the commit, where it is: "data file 7".
+// Nested fields are left out: their statistics also count the NULLs of their parents.
+absl::StatusOr<std::map<int64_t, std::string>> FindLiveNulls(const CommitView& lake, int64_t table,
+                                                             const std::set<int64_t>& columns);
+
+}  // namespace varve
