@@ -121,11 +121,25 @@ bool ErasesWholePath(const RowEdit& edit) {
          !edit.after.has_value() && edit.row()[*column] == Datum::Bool(false);
 }
 
+absl::StatusOr<std::string> WholeVersion(const RowEdit& edit, const Row& version) {
+  const RelationSchema& relation = *edit.relation;
+  EncodedRow encoded;
+  VARVE_RETURN_IF_ERROR(EncodeRow(relation, version.values(), &encoded));
+  return StrCat(relation.name, " ", encoded.interval.begin, " ", encoded.interval.end, " ",
+                edit.handle, encoded.payload);
+}
+
+bool HoldsRows(const RelationSchema& relation) {
+  const std::optional<InlinedName> inlined = ParseInlinedName(relation.name);
+  return inlined.has_value() ? !inlined->has_deletes() : relation.id == kDataFile;
+}
+
 }  // namespace
 
 absl::Status Dependents::ReadAuditLog(const CatalogState& state) {
   return ReadAudit(state, [this](const AuditEntry& entry) {
     if (entry.action == kMergeAction) merges_.insert(entry.csn);
+    if (entry.action == kRetractAction) retractions_.insert(entry.csn);
     if (IsUndoAction(entry.action)) undos_.insert(entry.csn);
     return absl::OkStatus();
   });
@@ -199,27 +213,42 @@ absl::Status Dependents::Add(const RowEdit& later) {
       Book(StrCat(life, " at ", TurnOfLife(later)), later, LivesGained(later));
     }
   }
+  if (later.csn != open_.csn) open_ = {.csn = later.csn};
+  const int64_t table = later.Object().value_or(-1);
+  const bool is_new_file = later.relation->id == kDataFile && !later.before.has_value();
   // Its row is guarded from now on, so that a retraction of this edit cancels it.
-  if (ReliesOnDeletes(later)) guarded_.insert(SubjectsOf(later).front());
+  if (ReliesOnDeletes(later) || (is_new_file && open_.tables_with_moved_rows.contains(table))) {
+    guarded_.insert(SubjectsOf(later).front());
+  }
   const Subjects subjects = TouchedBy(later);
   if (!RelocatesErasedPath(later) &&
       std::none_of(subjects.begin(), subjects.end(),
                    [&](const std::string& subject) { return guarded_.contains(subject); })) {
+    if (is_new_file && !changed_.empty()) open_.other_new_files[table].push_back(later);
     return absl::OkStatus();
   }
   if (later.before.has_value()) {
-    VARVE_RETURN_IF_ERROR(Count(later, *later.before, -1));
+    VARVE_ASSIGN_OR_RETURN(std::string version, WholeVersion(later, *later.before));
+    if (!later.after.has_value() && HoldsRows(*later.relation) && changed_.contains(version) &&
+        !retractions_.contains(later.csn)) {
+      // What has ended the file outlasts its expiry.
+      if (later.Id("end_snapshot").has_value()) return absl::OkStatus();
+      VARVE_RETURN_IF_ERROR(FollowMovedRows(table));
+    }
+    Book(std::move(version), later, -1);
   }
-  return later.after.has_value() ? Count(later, *later.after, 1) : absl::OkStatus();
+  if (later.after.has_value()) {
+    VARVE_ASSIGN_OR_RETURN(std::string version, WholeVersion(later, *later.after));
+    Book(std::move(version), later, 1);
+  }
+  return absl::OkStatus();
 }
 
-absl::Status Dependents::Count(const RowEdit& edit, const Row& version, int change) {
-  const RelationSchema& relation = *edit.relation;
-  EncodedRow encoded;
-  VARVE_RETURN_IF_ERROR(EncodeRow(relation, version.values(), &encoded));
-  Book(StrCat(relation.name, " ", encoded.interval.begin, " ", encoded.interval.end, " ",
-              edit.handle, encoded.payload),
-       edit, change);
+absl::Status Dependents::FollowMovedRows(int64_t table) {
+  open_.tables_with_moved_rows.insert(table);
+  for (const RowEdit& file : std::exchange(open_.other_new_files[table], {})) {
+    VARVE_RETURN_IF_ERROR(Add(file));
+  }
   return absl::OkStatus();
 }
 

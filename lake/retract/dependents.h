@@ -12,7 +12,8 @@
 //   erased a row with a whole path          relocates the lake from around that path
 //
 // So inserts into the same table do not. Nor does what has been retracted itself: versions are
-// counted as they come and go, and only those count that remain changed.
+// counted as they come and go, and only those count that remain changed. Rows that a compaction or
+// flush moves count in their new files.
 //
 // Thread-safety: one thread. Memory: that of the commit, and of what builds on it. Private to
 // lake/retract/.
@@ -54,7 +55,8 @@ class Dependents {
   bool ReliesOnDeletes(const RowEdit& later);
   bool NarrowsType(const RowEdit& column);
   bool RelocatesErasedPath(const RowEdit& later) const;
-  absl::Status Count(const RowEdit& edit, const Row& version, int change);
+  // For an edit that erases rows which a dependent has added.
+  absl::Status FollowMovedRows(int64_t table);
   void Book(std::string what, const RowEdit& edit, int change);
 
   struct Balance {
@@ -64,6 +66,13 @@ class Dependents {
   absl::flat_hash_set<std::string> guarded_;
   absl::flat_hash_set<Csn> undos_;
   absl::flat_hash_set<Csn> merges_;
+  absl::flat_hash_set<Csn> retractions_;
+  struct OpenCommit {
+    Csn csn = 0;
+    absl::flat_hash_set<int64_t> tables_with_moved_rows;
+    std::map<int64_t, std::vector<RowEdit>> other_new_files;  // by table
+  };
+  OpenCommit open_;  // whose edits are being added
   std::map<std::string, std::map<int64_t, std::string>> merged_types_;  // by column and begin
   std::vector<std::string> erased_paths_;                               // the whole ones
   absl::flat_hash_map<std::string, Balance> changed_;  // by all that a version is, or a life

@@ -348,6 +348,38 @@ class UndoTest(MergeCase):
                 self.assertRaisesRegex(CommandError, "depends on it", self.varve, "retract", str(delete))
                 self.assertEqual(self.on("m", "SELECT count(i + 1) FROM t"), [(30,)])
 
+    def test_nor_after_the_rows_of_the_undo_have_moved(self):
+        rewrite = (f"DELETE FROM t WHERE i IN (0, 100); {FLUSH}"
+                   "CALL ducklake_rewrite_data_files('m', delete_threshold => 0.001)")
+        for undo, move in itertools.product(("restore", "unmerge"), ("compaction", "fold", "rewrite")):
+            with self.subTest(undo=undo, move=move):
+                self.start("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 30) + insert("t", 100, 30))
+                if undo == "unmerge":
+                    self.branch("b")
+                    self.on("b", "DELETE FROM t")
+                    self.varve("merge", "b")
+                    self.varve("unmerge", "b")
+                else:
+                    self.on("m", "DELETE FROM t")
+                    self.varve("restore", "t", "--to=3")
+                if move == "fold":
+                    self.varve("maintenance", "apply")
+                elif move == "compaction":
+                    self.on("m", COMPACT)
+                else:
+                    self.on("m", rewrite)
+                    self.on("m", f"CALL ducklake_expire_snapshots('m', versions => range(5, {self.head('m')}))")
+                self.assertRaisesRegex(CommandError, "depends on it", self.varve, "retract", "4")
+                self.assertEqual(self.on("m", "SELECT count(i + 1) - count(DISTINCT i) FROM t"), [(0,)])
+
+    def test_a_delete_is_retracted_after_a_restore_and_its_compaction(self):
+        self.start("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 30) + insert("t", 100, 30) + "DELETE FROM t")
+        self.varve("restore", "t", "--to=3")
+        self.on("m", COMPACT)
+        for snapshot in "654":
+            self.varve("retract", snapshot)
+        self.assertEqual(self.on("m", "SELECT count(i + 1) FROM t"), [(60,)])
+
     def test_a_delete_is_retracted_after_the_restore_that_relies_on_it(self):
         self.start("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 30) + insert("t", 100, 30)
                    + "DELETE FROM t WHERE i >= 100;" + insert("t", 200, 2))
