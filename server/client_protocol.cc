@@ -13,26 +13,16 @@
 namespace varve {
 namespace {
 
-// SET for a setting that came with the login. The value is a text but for lists of names.
+// For a setting that came with the login. SET would take a list of schemas for one name.
 std::string SetStatement(std::string_view name, std::string_view value) {
-  std::vector<std::string> values;
-  if (EqualsIgnoreCase(name, "search_path")) {
-    for (const std::string& schema : SplitSqlNames(value, ',').names) {
-      const size_t begin = schema.find_first_not_of(' ');
-      if (begin != std::string::npos) {
-        values.push_back(
-            QuoteSqlName(schema.substr(begin, schema.find_last_not_of(' ') + 1 - begin)));
-      }
-    }
-  }
-  if (values.empty()) {
-    values.push_back(QuoteSqlString(value));
-  }
+  if (EqualsIgnoreCase(name, "search_path"))
+    return StrCat("SELECT pg_catalog.set_config('search_path', ", QuoteSqlString(value),
+                  ", false)");
   std::vector<std::string> parts;
   for (const std::string& part : SplitSqlNames(name, '.').names) {
     parts.push_back(QuoteSqlName(part));
   }
-  return StrCat("SET ", StrJoin(parts, "."), " TO ", StrJoin(values, ", "));
+  return StrCat("SET ", StrJoin(parts, "."), " TO ", QuoteSqlString(value));
 }
 
 absl::Status RunStatement(std::string_view text, sql::Session* session) {

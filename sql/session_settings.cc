@@ -44,8 +44,9 @@ std::string SearchPathOf(std::span<PgQuery__Node* const> arguments, const Databa
   std::vector<std::string> names;
   for (size_t i = 0; i < arguments.size(); ++i) {
     const std::string name = *ValueOf(arguments.subspan(i, 1));
-    const bool needs_quotes =
-        NamesOnSearchPath(name).front() != name && database.FindLake(name) != nullptr;
+    const bool needs_quotes = NamesOnSearchPath(name).front() == name
+                                  ? AsciiStrToLower(name) != name
+                                  : database.FindLake(name) != nullptr;
     names.push_back(needs_quotes ? QuoteSqlName(name) : name);
   }
   return StrJoin(names, ", ");

@@ -177,7 +177,7 @@ std::vector<std::string> SessionNames::SearchPath() const {
 
 std::vector<std::string> SessionNames::SchemasOf(std::string_view search_path) const {
   std::vector<std::string> path;
-  for (std::string& name : NamesOnSearchPath(search_path)) {
+  for (std::string& name : SchemasOnSearchPath(*state_.database, search_path)) {
     const bool is_user = name == "$user";
     if (is_user) name = state_.user;  // who may be called as a schema that is no lake
     if (state_.database->FindLake(name) != nullptr ||

@@ -1,8 +1,11 @@
 #include "sql/transaction/chosen_lake.h"
 
 #include <algorithm>
+#include <cassert>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/lake_choice.h"
@@ -18,7 +21,38 @@ bool HasOnlyViews(std::string_view schema) {
          schema.starts_with("pg_");
 }
 
+std::string FoldUnquoted(std::string_view text) {
+  std::string folded(text);
+  for (bool is_quoted = false; char& c : folded) {
+    if (c == '"') is_quoted = !is_quoted;
+    if (!is_quoted) c = absl::ascii_tolower(static_cast<unsigned char>(c));
+  }
+  return folded;
+}
+
+std::string CutName(std::string name) {
+  constexpr size_t kLongestName = 63;
+  size_t size = std::min(name.size(), kLongestName);
+  while (size > 0 && (name[size] & 0xC0) == 0x80) --size;  // within a character
+  name.resize(size);
+  return name;
+}
+
 }  // namespace
+
+std::vector<std::string> SchemasOnSearchPath(const Database& database,
+                                             std::string_view search_path) {
+  std::vector<std::string> names = NamesOnSearchPath(search_path);
+  const std::vector<std::string> folded = NamesOnSearchPath(FoldUnquoted(search_path));
+  assert(folded.size() == names.size());
+  for (size_t i = 0; i < names.size(); ++i) {
+    std::string name = CutName(folded[i]);
+    if (name == names[i]) continue;
+    if (database.FindLake(name) != nullptr || database.FindLake(names[i]) == nullptr)
+      names[i] = std::move(name);
+  }
+  return names;
+}
 
 absl::StatusOr<LakeRef> ChooseLake(const Database& database, const LakeChoice& choice) {
   if (choice.schema.has_value()) {
@@ -28,7 +62,7 @@ absl::StatusOr<LakeRef> ChooseLake(const Database& database, const LakeChoice& c
   }
   LakeRef named_without_lake;
   std::string unknown;
-  const std::vector<std::string> path = NamesOnSearchPath(choice.search_path);
+  const std::vector<std::string> path = SchemasOnSearchPath(database, choice.search_path);
   for (const std::string& name : path) {
     const bool is_user = name == "$user";
     LakeRef found = database.FindLake(is_user ? choice.user : name);

@@ -6,11 +6,17 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "sql/transaction/database.h"
 
 namespace varve::sql {
+
+// As in PostgreSQL, names are cut, and unquoted ones are folded to lower case. But one stays as it
+// is written if only that schema exists: earlier releases did not fold, and views store their path.
+std::vector<std::string> SchemasOnSearchPath(const Database& database,
+                                             std::string_view search_path);
 
 struct LakeChoice {
   std::optional<std::string> schema;

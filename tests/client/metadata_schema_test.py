@@ -106,6 +106,16 @@ class MetadataSchemaTest(unittest.TestCase):
         for path, lake in {"current, ducklake": "ducklake", "current, state": "public", "current": "public",
                            "varve, pg_catalog": "public", "nowhere, ducklake": "ducklake"}.items():
             self.assertEqual(self.server.sql(f"SET search_path = {path}; {query}"), [(f"of {lake}",)], path)
+        for path, lake in {"DuckLake,public": "ducklake", '"DuckLake",public': "public"}.items():
+            self.assertEqual(self.server.sql(f"SELECT set_config('search_path', '{path}', false); {query}"),
+                             [(f"of {lake}",)])
+            with contextlib.closing(psycopg2.connect(self.server.conninfo(), options=f"-csearch_path={path}")) as login:
+                cursor = login.cursor()
+                cursor.execute(f"RESET search_path; {query}")
+                self.assertEqual(cursor.fetchall(), [(f"of {lake}",)])
+        self.attach("Upper").sql('CREATE SCHEMA "of Upper"')
+        self.assertEqual(self.server.sql(f"SELECT set_config('search_path', 'Upper,public', false); {query}"),
+                         [("of Upper",)])
         for path in '"Ducklake"', 'current, "Ducklake"':
             self.assertRaisesRegex(psycopg2.Error, '"Ducklake" does not exist', self.server.sql,
                                    f"SET search_path = {path}; SELECT * FROM varve.restore('t', to_snapshot => 1)")
