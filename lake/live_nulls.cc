@@ -17,7 +17,8 @@ namespace {
 
 class LiveNullFinder {
  public:
-  LiveNullFinder(const CommitView* lake, int64_t table) : lake_(*lake), table_(table) {}
+  LiveNullFinder(const CommitView* lake, int64_t table, NullEvidence evidence)
+      : lake_(*lake), table_(table), evidence_(evidence) {}
 
   absl::StatusOr<std::map<int64_t, std::string>> Run(const std::set<int64_t>& wanted) && {
     VARVE_ASSIGN_OR_RETURN(ColumnHistories columns, ReadColumnHistories(lake_, kAfter, table_));
@@ -76,10 +77,11 @@ class LiveNullFinder {
                        [&](const VisitedRow& row) { return add_deletes(row.Key(0), 1); });
   }
 
-  // Statistics count deleted rows too, so only more NULLs than deletes prove a live one.
   absl::Status SearchFiles(const ColumnHistory& column) {
     const auto note = [&](int64_t id, const File& file, int64_t nulls) {
-      if (nulls > file.deleted) found_.try_emplace(column.id, StrCat("data file ", id));
+      const bool may_be_live = nulls > 0 && file.rows > file.deleted;
+      if (nulls > file.deleted || (may_be_live && evidence_ == NullEvidence::kAnyInLiveFile))
+        found_.try_emplace(column.id, StrCat("data file ", id));
     };
     VARVE_RETURN_IF_ERROR(
         ForEachLive(kFileColumnStats, {table_, column.id}, [&](const VisitedRow& row) {
@@ -113,6 +115,7 @@ class LiveNullFinder {
 
   const CommitView& lake_;
   const int64_t table_;
+  const NullEvidence evidence_;
   absl::btree_map<int64_t, File> files_;  // the live ones, by id
   std::map<int64_t, std::string> found_;
 };
@@ -120,8 +123,9 @@ class LiveNullFinder {
 }  // namespace
 
 absl::StatusOr<std::map<int64_t, std::string>> FindLiveNulls(const CommitView& lake, int64_t table,
-                                                             const std::set<int64_t>& columns) {
-  return LiveNullFinder(&lake, table).Run(columns);
+                                                             const std::set<int64_t>& columns,
+                                                             NullEvidence evidence) {
+  return LiveNullFinder(&lake, table, evidence).Run(columns);
 }
 
 }  // namespace varve

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include "base/status.h"
 #include "base/strings.h"
@@ -27,19 +28,29 @@ absl::StatusOr<bool> ForbidsPossibleNulls(const CommitView& commit, const Visite
 
 absl::Status CheckNewNotNulls(const CommitView& commit) {
   if (!commit.adds_one_snapshot()) return absl::OkStatus();  // a dump may hold a damaged lake
-  std::map<int64_t, std::set<int64_t>> columns;              // by table
+  std::map<std::pair<int64_t, NullEvidence>, std::set<int64_t>> columns;  // first by table
   VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kColumn, [&](const VisitedRow& row) -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(const bool is_at_risk, ForbidsPossibleNulls(commit, row));
-    if (is_at_risk) columns[row.Key(0)].insert(row.Key(1));
+    if (!is_at_risk) return absl::OkStatus();
+    // A client that has seen statistics with NULLs must have read the rows.
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_statistics,
+        commit.AnyRow(CommitView::Side::kBefore, kTableColumnStats, {row.Key(0), row.Key(1)},
+                      VersionSet::kLive, [](const VisitedRow& stats) {
+                        return !stats.Value("contains_null").is_null();
+                      }));
+    columns[{row.Key(0), has_statistics ? NullEvidence::kProof : NullEvidence::kAnyInLiveFile}]
+        .insert(row.Key(1));
     return absl::OkStatus();
   }));
-  for (const auto& [table, ids] : columns) {
-    VARVE_ASSIGN_OR_RETURN(const auto nulls, FindLiveNulls(commit, table, ids));
+  for (const auto& [search, ids] : columns) {
+    const auto [table, evidence] = search;
+    VARVE_ASSIGN_OR_RETURN(const auto nulls, FindLiveNulls(commit, table, ids, evidence));
     if (nulls.empty()) continue;
     return InvalidCommit(InfoOf(Rule::kNullInNotNullColumn).name,
                          StrCat("column ", nulls.begin()->first, " of table ", table,
                                 " becomes NOT NULL, but has a NULL in ", nulls.begin()->second),
-                         "update or delete those rows first");
+                         "update or delete those rows first, and rewrite their files");
   }
   return absl::OkStatus();
 }

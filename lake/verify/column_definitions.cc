@@ -59,7 +59,7 @@ absl::Status CheckNotNullColumns(VerifyRun* run) {
   for (const auto& [table, columns] : tables) {
     std::set<int64_t> ids;
     for (const auto& [id, column] : columns) ids.insert(id);
-    const auto nulls = FindLiveNulls(lake, table, ids);
+    const auto nulls = FindLiveNulls(lake, table, ids, NullEvidence::kProof);
     if (absl::IsDataLoss(nulls.status())) continue;  // the check of the stored rows reports it
     VARVE_RETURN_IF_ERROR(nulls.status());
     for (const auto& [id, place] : *nulls) {

@@ -209,7 +209,7 @@ MISTAKES = {
 
 HARMLESS = {
     "insert": INSERT + data_file(9, 302) + file_stats(9, 1, 500) + change("table_column_stats", "max_value = '500'"),
-    "NULLs that may all be deleted": REQUIRE_V + add("file_column_stats", "2, 2, 2, 9, 80, 20, 'a', 'b', NULL, NULL"),
+    "a NULL in an ended file": REQUIRE_V + add("file_column_stats", "0, 2, 2, 9, 80, 20, 'a', 'b', NULL, NULL"),
     "a required column with a default": ALTER + not_null(column(3, "z")).replace("NULL, NULL, false", "7, 7, false"),
     "finer bounds than the column": ALTER + column(9, "at", "timestamp_s")
     + add("table_column_stats", "2, 9, true, NULL, '2020-01-01 00:00:00.123', '2020-01-01 00:00:01.5', NULL"),

@@ -32,7 +32,8 @@ class SdkTest(unittest.TestCase):
 
     def test_a_column_with_nulls_does_not_become_not_null(self):
         for rows in 3, 50:  # inlined, and in a file
-            self.duck(f"""CREATE OR REPLACE TABLE n AS SELECT NULL::INT AS widened, range AS id FROM range({rows});
+            self.duck(f"""CREATE OR REPLACE TABLE n AS SELECT nullif(range, 0)::INT AS widened, range AS id
+                FROM range({rows}); DELETE FROM n WHERE id = 1;
                 ALTER TABLE n ALTER widened TYPE BIGINT; ALTER TABLE n ADD added INT""")
             for column in "widened", "added":
                 change = f"connect().table('n').update_column_nullability('{column}', False)"
