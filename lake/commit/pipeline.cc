@@ -172,7 +172,9 @@ absl::Status NoteDrop(PipelineRun& run) {
 }
 
 absl::Status Claim(PipelineRun& run) {
-  if (run.pending.claims_data_path && run.rows->row_changes().Find(kDataFile) != nullptr &&
+  const RowChanges& changes = run.rows->row_changes();
+  if (run.pending.claims_data_path &&
+      (changes.Find(kDataFile) != nullptr || changes.Find(kDeleteFile) != nullptr) &&
       CheckHasLake(*run.rows->base().state()).ok()) {
     ClaimDataPathOnce(run.catalog);
   }

@@ -322,7 +322,7 @@ void ClaimDataPathOnce(const Catalog& catalog) {
   const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
   std::call_once(main.listener<FirstClaim>().once, [&] {
     const absl::StatusOr<proto::Lineage> lineage = ReadLineage(main);
-    if (!lineage.ok() || lineage->awaits_adoption() || !lineage->recorded_data_path().empty())
+    if (!lineage.ok() || (!lineage->awaits_adoption() && !lineage->recorded_data_path().empty()))
       return;
     WriteRecordIfUnclaimed(main, LatestView(main), *lineage).status().IgnoreError();
   });

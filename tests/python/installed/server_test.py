@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -83,6 +84,18 @@ def test_lakes_with_one_data_path_keep_each_others_files(lake):
             with pytest.raises(duckdb.Error, match="another lake has files"):
                 one.duckdb().execute("CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
         assert [one.duckdb().sql("SELECT sum(id) FROM t").fetchone() for one in (lake, other)] == [(4950,)] * 2
+
+
+@pytest.mark.parametrize("change, rows", [("INSERT INTO t FROM range(50)", 150), ("DELETE FROM t WHERE id < 50", 50)])
+def test_an_original_keeps_the_files_of_its_copy(lake, change, rows):
+    lake.close()
+    shutil.copytree("lake.varve", "copy.varve")
+    with pytest.warns(UserWarning, match="is a copy"), varvelake.open("copy.varve") as copy:
+        copy.duckdb().sql(change)
+        with varvelake.open("lake.varve") as original, contextlib.suppress(duckdb.Error):
+            original.duckdb().execute("CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)").fetchall()
+        assert copy.duckdb().sql("SELECT count(id + 1) FROM t").fetchone() == (rows,)
+        assert copy.run("verify", files=True) == []
 
 
 def test_a_killed_server_is_restarted(lake):
