@@ -112,8 +112,12 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
       &rows));
   VARVE_ASSIGN_OR_RETURN(const auto committed, rows.Commit());
   catalog->listener<Relocations>().Add(committed.csn, relocation.from, relocation.to);
-  // If the files are not there yet, the server claims the folder later.
-  if (!ReadLineage(*catalog).value_or(proto::Lineage()).recorded_data_path().empty()) {
+  // Another lake there must learn of this one. If the files are not there yet, the server claims
+  // the folder later.
+  const absl::StatusOr<FileOwnership> ownership = ReadOwnershipIfSeen(*catalog, catalog->Current());
+  if ((ownership.ok() && ownership->kind != FileOwnership::Kind::kOwner &&
+       !ownership->owner.empty()) ||
+      !ReadLineage(*catalog).value_or(proto::Lineage()).recorded_data_path().empty()) {
     ClaimDataPath(catalog).IgnoreError();
   }
   return relocation;

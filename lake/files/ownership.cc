@@ -252,8 +252,14 @@ absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const R
   if (found.own.has_value()) return found;
   VARVE_ASSIGN_OR_RETURN(const FileOwnership unrecorded,
                          DecideOwnership(main, view, lineage, found));
-  if (unrecorded.holder.has_value()) return found;
-  VARVE_RETURN_IF_ERROR(OpenLakeFolder(view).status());
+  const absl::Status is_seen =
+      unrecorded.holder.has_value() ? absl::OkStatus() : OpenLakeFolder(view).status();
+  if (unrecorded.holder.has_value() || !is_seen.ok()) {
+    // It cannot claim the data path, but the lakes there must still spare what it writes.
+    if (!found.others.empty()) file.NoteCopy(main).IgnoreError();
+    VARVE_RETURN_IF_ERROR(is_seen);
+    return found;
+  }
   const absl::Status written = file.Write(main, /*adopts=*/false);
   if (!absl::IsAlreadyExists(written)) VARVE_RETURN_IF_ERROR(written);
   return file.Read();
@@ -322,9 +328,8 @@ void ClaimDataPathOnce(const Catalog& catalog) {
   const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
   std::call_once(main.listener<FirstClaim>().once, [&] {
     const absl::StatusOr<proto::Lineage> lineage = ReadLineage(main);
-    if (!lineage.ok() || (!lineage->awaits_adoption() && !lineage->recorded_data_path().empty()))
-      return;
-    WriteRecordIfUnclaimed(main, LatestView(main), *lineage).status().IgnoreError();
+    if (lineage.ok())
+      WriteRecordIfUnclaimed(main, LatestView(main), *lineage).status().IgnoreError();
   });
 }
 

@@ -58,7 +58,7 @@ absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, Sn
       found = {commit.snapshot, commit.path,
                StrCat(is_inherited ? "the commit is inherited from another catalog"
                                    : "nothing shows that its client gave it up",
-                      "; put the files back, or else give up their rows")};
+                      "; put the files back or run 'varve relocate', or else give up their rows")};
       return absl::OkStatus();
     }
     absl::Status possible = Retract(catalog, commit.snapshot, {.dry_run = true}).status();

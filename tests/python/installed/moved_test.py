@@ -3,6 +3,7 @@
 import shutil
 import socket
 
+import duckdb
 import pytest
 import varvelake
 
@@ -54,3 +55,33 @@ def test_a_missing_data_path_warns(tmp_path, schema, named):
     shutil.move(tmp_path / "data", tmp_path / "moved")
     with pytest.warns(UserWarning, match="is missing"):
         varvelake.open(tmp_path / "lake", metadata_schema=named).close()
+
+
+def new_lake(catalog, data_path):
+    with varvelake.open(catalog, data_path=data_path) as lake:
+        lake.duckdb().sql("CREATE TABLE t AS SELECT range AS id FROM range(100)")
+
+
+def assert_deletes_no_orphans(catalog):
+    with varvelake.open(catalog) as lake, pytest.raises(duckdb.Error, match="another lake has files"):
+        lake.duckdb().execute("CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
+
+
+def test_a_lake_that_is_relocated_beside_another_keeps_its_files(tmp_path):
+    for name in "ab":
+        new_lake(tmp_path / f"{name}.varve", tmp_path / name)
+    shutil.copytree(tmp_path / "b/main", tmp_path / "a/main", dirs_exist_ok=True)
+    with varvelake.open(tmp_path / "b.varve") as lake:
+        lake.run("relocate", tmp_path / "a")
+    for name in "ab":
+        assert_deletes_no_orphans(tmp_path / f"{name}.varve")
+
+
+@pytest.mark.filterwarnings("ignore")
+def test_so_does_a_moved_one_that_writes_into_its_successor(tmp_path):
+    new_lake(tmp_path / "project/lake.varve", tmp_path / "project/data")
+    (tmp_path / "project").rename(tmp_path / "old")
+    new_lake(tmp_path / "project/lake.varve", tmp_path / "project/data")
+    with varvelake.open(tmp_path / "old/lake.varve") as moved:
+        moved.duckdb().sql("CREATE TABLE u AS FROM range(100)")
+    assert_deletes_no_orphans(tmp_path / "project/lake.varve")
