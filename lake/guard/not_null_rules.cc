@@ -9,7 +9,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/guard/violation.h"
-#include "lake/live_nulls.h"
+#include "lake/statistics/live_nulls.h"
 #include "lake/verify/rules.h"
 
 namespace varve {

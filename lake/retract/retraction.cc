@@ -398,7 +398,8 @@ absl::Status Retraction::RefuseFor(const ReadView& view,
     return absl::OkStatus();
   }));
   std::string why = StrCat("a commit without a snapshot (csn ", dependent.csn,
-                           "), such as a clean-up or a relocation, has changed ", dependent.row);
+                           "), such as a clean-up or a relocation, has changed ", dependent.row,
+                           "; use 'varve restore' instead");
   VARVE_RETURN_IF_ERROR(
       ForEachEdit(view, dependent.csn - 1, dependent.csn, [&](const RowEdit& edit) {
         if (edit.relation->id == kSnapshotChanges && !edit.before.has_value()) {

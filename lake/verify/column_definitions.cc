@@ -11,7 +11,7 @@
 #include "catalog/action.h"
 #include "catalog/commit_view.h"
 #include "lake/hidden_columns.h"
-#include "lake/live_nulls.h"
+#include "lake/statistics/live_nulls.h"
 #include "lake/verify/checks.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "lake/live_nulls.h"
+#include "lake/statistics/live_nulls.h"
 
 #include <algorithm>
 #include <utility>
