@@ -112,12 +112,8 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
       &rows));
   VARVE_ASSIGN_OR_RETURN(const auto committed, rows.Commit());
   catalog->listener<Relocations>().Add(committed.csn, relocation.from, relocation.to);
-  // Another lake there must learn of this one. If the files are not there yet, the server claims
-  // the folder later.
-  const absl::StatusOr<FileOwnership> ownership = ReadOwnershipIfSeen(*catalog, catalog->Current());
-  if ((ownership.ok() && ownership->kind != FileOwnership::Kind::kOwner &&
-       !ownership->owner.empty()) ||
-      !ReadLineage(*catalog).value_or(proto::Lineage()).recorded_data_path().empty()) {
+  // If the files are not there yet, the server claims the folder later.
+  if (!ReadLineage(*catalog).value_or(proto::Lineage()).recorded_data_path().empty()) {
     ClaimDataPath(catalog).IgnoreError();
   }
   return relocation;
