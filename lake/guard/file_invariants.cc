@@ -195,8 +195,9 @@ bool ShowsRows(InvariantCheck* check, const VisitedRow& file) {
 void OnDataFileErased(InvariantCheck* check, const VisitedRow& file) {
   const int64_t table = file.Key(0);
   LakeSide& lake = check->after();
+  const auto is_shown = [&](const VisitedRow& row) { return lake.IsShown(LifetimeOf(row)); };
   if (lake.IsShownInside(LifetimeOf(file), lake.TableLifetimes(table)) &&
-      !ReplacesRowsOf(check, table) && !lake.Has(kDataFile, {table, file.Key(1)}) &&
+      !ReplacesRowsOf(check, table) && !lake.Any(kDataFile, {table, file.Key(1)}, is_shown) &&
       ShowsRows(check, file) && !check->MovesAway(table)) {
     check->RefuseErasure(file, InspectStoredDataFile);
   }

@@ -79,8 +79,19 @@ class RelationPass {
       });
       if (!is_partial_ && MayRepeatKey(change)) check_.Require(*change.after, InspectKey);
     }
-    if (!is_partial_) Dispatch(change);
+    if (is_partial_) return absl::OkStatus();
+    Dispatch(change);
+    if (IsAsGoodAsErased(change)) Dispatch({.before = change.before});
     return absl::OkStatus();
+  }
+
+  // A file or an inlined row that gets an end in the past, before all its retained snapshots.
+  // Queries leave it out from then on.
+  bool IsAsGoodAsErased(const ChangedRow& change) {
+    return change.before != nullptr && change.after != nullptr &&
+           change.after->end() <= check_.before().last_snapshot() &&
+           change.after->end() < change.before->end() && HoldsTableContents(relation_) &&
+           !check_.after().IsShown(LifetimeOf(*change.after));
   }
 
   void InspectColumnValues(LakeSide* lake, const VisitedRow& row) const {

@@ -204,7 +204,10 @@ MISTAKES = {
                            erase("delete_file"), erase("column", "column_name = 'v'"), erase("macro_impl"),
                            erase("name_mapping"), erase("partition_column"), erase("inlined_data_tables"),
                            erase("inlined_data_2_1", "row_id = 300"), "TRUNCATE ducklake_inlined_data_2_1",
-                           erase("inlined_delete_2"), "DROP TABLE ducklake_inlined_delete_2"],
+                           erase("inlined_delete_2"), "DROP TABLE ducklake_inlined_delete_2",
+                           end("data_file", "data_file_id = 1", 2), end("delete_file", at=3),
+                           end("inlined_data_2_1", at=2), DATA + end("inlined_data_2_1", "row_id = 300", 2),
+                           change("data_file", "begin_snapshot = 4", "data_file_id = 0")],
 }
 
 HARMLESS = {
@@ -305,6 +308,13 @@ class InvariantsTest(GuardedLakeTest):
             with self.subTest(name):
                 self.start()
                 self.assertIsNone(self.commit(sql))
+
+    def test_deleted_nulls_prevent_not_null_only_without_table_statistics(self):
+        self.start()
+        self.commit(add("file_column_stats", "2, 2, 2, 9, 80, 20, 'a', 'b', NULL, NULL"))
+        self.assertEqual(self.commit(REQUIRE_V), "null-in-not-null-column")
+        self.commit(add("table_column_stats", "2, 2, true, NULL, 'a', 'b', NULL"))
+        self.assertIsNone(self.commit(REQUIRE_V))
 
     def test_what_the_rows_imply_is_added(self):
         comment = end("tag", "object_id = 2") + add("tag", "2, 5, NULL, 'comment', 'y'")
