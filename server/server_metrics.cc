@@ -14,6 +14,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "base/process_start.h"
 #include "base/strings.h"
 
 namespace varve {
@@ -24,8 +25,6 @@ using prometheus::Histogram;
 // In seconds: from a point look-up to a report over the whole history.
 const Histogram::BucketBoundaries kSeconds = {0.0003, 0.001, 0.003, 0.01, 0.03, 0.1,
                                               0.3,    1,     3,     10,   30,   100};
-
-const absl::Time kStarted = absl::Now();
 
 struct StatementMetrics {
   prometheus::Registry registry;
@@ -114,7 +113,7 @@ void SetProcess(prometheus::Registry* registry) {
   set("process_open_fds", "Open files and connections.", static_cast<double>(OpenFiles()));
   set("process_max_fds", "The most there can be.", static_cast<double>(files.rlim_cur));
   set("process_start_time_seconds", "When the process began, in seconds since 1970.",
-      absl::ToDoubleSeconds(kStarted - absl::UnixEpoch()));
+      absl::ToDoubleSeconds(kProcessStart - absl::UnixEpoch()));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "absl/time/civil_time.h"
 #include "absl/time/time.h"
 #include "base/interval.h"
+#include "base/process_start.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -262,7 +263,7 @@ SystemContextRef SessionNames::System() const {
   if (state_.cursors != nullptr) context->cursors = state_.cursors();
   context->locks = state_.locks;
   context->backend_pid = state_.backend_pid;
-  context->server_started = state_.database->opened_at();
+  context->server_started = kProcessStart;
   system_ = std::move(context);
   return system_;
 }

@@ -18,7 +18,6 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "catalog/catalog.h"
 #include "catalog/catalog_set.h"
 #include "sql/tables/system/system_context.h"
@@ -80,7 +79,6 @@ class Database : public std::enable_shared_from_this<Database> {
   // Takes it away, with its files. Sessions that use it go on until they let go of it. NotFound.
   absl::Status DropLake(std::string_view schema);
 
-  absl::Time opened_at() const { return opened_at_; }
   const std::shared_ptr<LockTable>& locks() const { return locks_; }
   LostRaces& lost_races() { return lost_races_; }
   const std::shared_ptr<SystemAnswers>& system_answers() const { return system_answers_; }
@@ -98,7 +96,6 @@ class Database : public std::enable_shared_from_this<Database> {
   // One for each member of the set. Requires: `mutex_` is held.
   const std::vector<LakeRef>& LakesNow() const;
 
-  const absl::Time opened_at_ = absl::Now();
   const std::shared_ptr<SystemAnswers> system_answers_ = std::make_shared<SystemAnswers>();
   const std::shared_ptr<LockTable> locks_;
   LostRaces lost_races_;
