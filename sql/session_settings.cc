@@ -9,6 +9,7 @@
 #include "sql/settings/no_effect.h"
 #include "sql/settings/setting_rules.h"
 #include "sql/syntax/nodes.h"
+#include "sql/tables/varve/varve_tables.h"
 #include "sql/values/sql_error.h"
 #include "sql/values/time_zone.h"
 
@@ -171,7 +172,7 @@ absl::StatusOr<std::unique_ptr<RunningStatement>> SessionState::RunShow(
       rows.push_back({info.name, info.value, info.description});
     }
   } else if (name == "varve.csn") {
-    std::string current = "current";
+    std::string current(kCurrentSchema);
     PgQuery__RangeVar chosen = PG_QUERY__RANGE_VAR__INIT;
     chosen.schemaname = current.data();
     VARVE_ASSIGN_OR_RETURN(

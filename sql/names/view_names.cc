@@ -56,7 +56,7 @@ absl::StatusOr<bool> SchemaHas(std::string_view schema, std::string_view name,
                                SessionTransaction* transaction) {
   if (schema == kVarveSchema) return VarveSchema()->Find(name) != nullptr;
   VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake,
-                         transaction->InLake(schema == "current" ? kPublicSchema : schema));
+                         transaction->InLake(schema == kCurrentSchema ? kPublicSchema : schema));
   if (lake == nullptr) return false;
   if (lake->rows.FindRelation(name) != nullptr) return true;
   VARVE_ASSIGN_OR_RETURN(const auto definitions, LakeDefinitions::Read(lake));
