@@ -246,6 +246,10 @@ absl::StatusOr<UndoReport> Undo(Catalog* catalog, const UndoRequest& request) {
     report.changes = transaction.CountChanges();
     report.drops = transaction.ListDrops();
     report.warnings = transaction.inexact_restores();
+    if (request.to_time.value_or(absl::InfinitePast()) > absl::Now()) {
+      report.warnings.push_back(
+          StrCat("the time is in the future, so it means the latest snapshot, ", target.to));
+    }
     if (!commits) return request.dry_run ? absl::OkStatus() : transaction.UploadFiles();
     const SnapshotId before = transaction.base().last_snapshot();
     VARVE_ASSIGN_OR_RETURN(const CommitResult result,

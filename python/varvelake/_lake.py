@@ -31,6 +31,7 @@ AnyLake = TypeVar("AnyLake", bound="Lake")
 COMMANDS_OF_ALL_SCHEMAS = ("checkpoint", "promote", "user")
 LONGEST_NAME = 63  # in bytes; SQL cuts a longer one
 LONGEST_RESTART = 10  # of a private server, in seconds
+SERVER_START = "SELECT pg_postmaster_start_time()"
 
 
 class Lake:
@@ -244,9 +245,6 @@ class Lake:
                  " AND pid <> pg_backend_pid() AND state <> 'idle'")
         return bool(self._query(query))
 
-    def _start_of_private_server(self) -> Rows | None:
-        return None if self._server is None else self._query("SELECT pg_postmaster_start_time()")
-
     def _query(self, query: str) -> Rows:
         return self.run("sql", c=query)
 
@@ -258,7 +256,7 @@ class Branch(Lake):
         super().__init__(address, parent=source)
         self.name = name
         self._strict = strict
-        self._server_start = source._start_of_private_server()
+        self._server_start = None if self._server is None else source._query(SERVER_START)
         self._is_gone = False
 
     def __exit__(self, kind: type[BaseException] | None, error: object, traceback: object) -> None:
@@ -270,13 +268,12 @@ class Branch(Lake):
 
     def publish(self) -> Rows:
         """Merges it into main now, and closes it."""
-        assert self._parent is not None
         try:
-            self._query("SELECT 1")
+            server_start = self._query(SERVER_START)
         except NotFound:
             raise NotFound(f"branch {self.name!r} has expired, or was merged, dropped, replaced or updated through "
                            f"another call; after an update, use lake.merge({self.name!r})") from None
-        if self._parent._start_of_private_server() != self._server_start:
+        if self._server is not None and server_start != self._server_start:
             raise Refused(f"branch {self.name!r} was not merged: the server has restarted, which rolls open "
                           f"transactions back; check the branch, then use lake.merge({self.name!r})")
         report = self.merge(self.name, strict=self._strict)
@@ -292,6 +289,8 @@ class Branch(Lake):
 
 
 def snapshot_flag(name: str, moment: int | date | None) -> dict[str, object]:
+    if isinstance(moment, bool) or isinstance(moment, str) and not moment.isdigit():
+        raise InvalidArgument(f"{name}= takes a snapshot id or a datetime, not {moment!r}")
     return {f"{name}_time" if isinstance(moment, date) else name: moment}
 
 

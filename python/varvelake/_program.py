@@ -22,7 +22,10 @@ def text_of(value: object) -> str:
     """A time without a zone is local, as in Python and DuckDB. The program would take it for UTC."""
     if isinstance(value, date):
         moment = datetime.combine(value, value.timetz() if isinstance(value, datetime) else time())
-        return str(moment.astimezone())
+        try:
+            return str(moment.astimezone())
+        except (OverflowError, ValueError):
+            raise InvalidArgument(f"the time {value} is out of range") from None
     if value is None or isinstance(value, Iterable) and not isinstance(value, str):
         raise InvalidArgument(f"expected a text, a number, a path or a time, not {value!r}")
     return str(value)

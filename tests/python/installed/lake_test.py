@@ -195,6 +195,14 @@ def test_a_naive_time_is_local(lake, monkeypatch):
     assert count(lake) == 100
 
 
+def test_a_mistaken_time_is_reported(lake):
+    with pytest.warns(UserWarning, match="in the future"):
+        lake.restore("t", to=datetime.date.today() + datetime.timedelta(days=2))
+    for moment in True, "2027-01-01", datetime.datetime.min:
+        with pytest.raises(varvelake.InvalidArgument):
+            lake.restore("t", to=moment)
+
+
 def test_errors_are_typed(lake, tmp_path):
     with pytest.raises(varvelake.NotFound):
         varvelake.open("typo.varve")
