@@ -27,6 +27,8 @@ def catalog_url() -> str:
 
 
 def main(path: str, data_path: str) -> None:
+    if next(read_orders(path), None) is None:  # dlt would create no table to audit
+        return
     destination = dlt.destinations.ducklake(credentials=DuckLakeCredentials(catalog=catalog_url(), storage=data_path))
     orders = dlt.resource(read_orders(path), name="orders", primary_key="id", write_disposition="merge",
                           columns={"amount": {"data_type": "bigint"}}, incremental=dlt.sources.incremental("id"))

@@ -73,7 +73,7 @@ class RecipesTest(unittest.TestCase):
     def test_dlt_publishes_no_gap_after_a_restore(self):
         self.start("dlt", "loader", ", METADATA_SCHEMA 'ducklake'")
         load = "../publish.sh", python_of("loaders"), "load.py", "orders.csv", self.server.data_path()
-        for orders in 20, 40:
+        for orders in 0, 20, 40:
             self.set_orders(orders)
             self.server.varve("tag", "create", f"before{orders}")
             self.run_tool(*load)
