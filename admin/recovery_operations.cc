@@ -10,7 +10,6 @@
 #include "base/status.h"
 #include "catalog/catalog_state.h"
 #include "catalog/ref_state.h"
-#include "lake/files/ownership.h"
 #include "lake/heal/report_table.h"
 #include "lake/row_merger.h"
 #include "maintenance/file_contents.h"
@@ -119,17 +118,13 @@ absl::StatusOr<Report> RunRelocate(const Call& call, const Context& /*context*/,
   const std::string data_path = call.Text("data_path");
   VARVE_ASSIGN_OR_RETURN(const Relocation planned, Relocate(catalog, data_path, /*dry_run=*/true));
   std::vector<std::string> warnings;
-  const bool looks_at_target = planned.from != planned.to && !call.Boolean("skip_check");
-  if (looks_at_target) {
+  const bool visits_target = !call.Boolean("skip_check");
+  if (planned.from != planned.to && visits_target) {
     VARVE_ASSIGN_OR_RETURN(warnings, CheckRelocationTarget(catalog->Current(), planned));
   }
-  VARVE_ASSIGN_OR_RETURN(Report report, ReportOf(Relocate(catalog, data_path, call.is_dry_run())));
+  VARVE_ASSIGN_OR_RETURN(Report report,
+                         ReportOf(Relocate(catalog, data_path, call.is_dry_run(), visits_target)));
   report.warnings = std::move(warnings);
-  if (looks_at_target && !call.is_dry_run()) {
-    // Another lake there would take this one's files for orphans.
-    const auto ownership = ReadOwnershipIfSeen(*catalog, catalog->Current());
-    if (ownership.ok() && !ownership->owner.empty()) ClaimDataPath(catalog).IgnoreError();
-  }
   return report;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cassert>
 #include <string_view>
+#include <utility>
 
 #include "base/status.h"
 #include "base/strings.h"
@@ -16,33 +17,50 @@ namespace {
 // Each costs a request, while commits wait.
 constexpr size_t kMostRelocationProbes = 64;
 
-// Paths relative to `data_path`. They are spread evenly over the lake, and include the newest file,
+struct SampledFile {
+  std::string path;  // relative to the data path
+  uint64_t size = 0;
+
+  bool operator==(const SampledFile&) const = default;
+};
+
+// They are spread evenly over the lake, and include the newest file,
 // which a copy that was made too early lacks.
-absl::StatusOr<std::vector<std::string>> SampleOfFiles(const ReadView& view,
+absl::StatusOr<std::vector<SampledFile>> SampleOfFiles(const ReadView& view,
                                                        std::string_view data_path) {
   VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
-  std::vector<std::string> sample;
+  std::vector<SampledFile> sample;
   uint64_t seen = 0;
   uint64_t stride = 1;
   int64_t newest_id = -1;
-  std::string newest;
-  const auto visit = [&](const RowReader& row, std::string_view path) {
-    if (!path.starts_with(data_path)) return absl::OkStatus();
-    path.remove_prefix(data_path.size());
+  SampledFile newest;
+  const auto visit = [&](const RowReader& row) {
+    if (row.IsNull(2)) return;
+    const std::string path =
+        directories.Resolve(row.IntOrNull(1), row.Text(2), row.Bool(3, /*if_null=*/true))
+            .value_or("");
+    if (!path.starts_with(data_path)) return;
+    const SampledFile file = {
+        .path = path.substr(data_path.size()),
+        .size = static_cast<uint64_t>(std::max<int64_t>(row.IntOrNull(4).value_or(0), 0))};
     if (row.Int(0) > newest_id) {
       newest_id = row.Int(0);
-      newest = path;
+      newest = file;
     }
-    if (seen++ % stride == 0) sample.emplace_back(path);
+    if (seen++ % stride == 0) sample.push_back(file);
     if (sample.size() == kMostRelocationProbes) {
       for (size_t i = 1; i < sample.size() / 2; ++i) sample[i] = std::move(sample[2 * i]);
       sample.resize(sample.size() / 2);
       stride *= 2;
     }
-    return absl::OkStatus();
   };
-  VARVE_RETURN_IF_ERROR(ForEachFileRow(view, directories, visit));
-  if (!newest.empty() && std::ranges::count(sample, newest) == 0) sample.push_back(newest);
+  for (const auto& [relation, id] :
+       {std::pair{kDataFile, "data_file_id"}, std::pair{kDeleteFile, "delete_file_id"}}) {
+    VARVE_RETURN_IF_ERROR(
+        ForEachRow(view, relation, {id, "table_id", "path", "path_is_relative", "file_size_bytes"},
+                   {.rows = ScanRows::kAllVersions}, visit));
+  }
+  if (!newest.path.empty() && std::ranges::count(sample, newest) == 0) sample.push_back(newest);
   return sample;
 }
 
@@ -66,7 +84,7 @@ absl::StatusOr<std::vector<std::string>> JudgeProbeError(const Relocation& reloc
 absl::StatusOr<std::vector<std::string>> CheckRelocationTarget(const ReadView& view,
                                                                const Relocation& relocation) {
   assert(relocation.to.ends_with('/'));
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> sample,
+  VARVE_ASSIGN_OR_RETURN(const std::vector<SampledFile> sample,
                          SampleOfFiles(view, relocation.from));
   FileProbe probe;
   // A lake without files needs no directory, but it needs its bucket. Any name shows that.
@@ -74,25 +92,25 @@ absl::StatusOr<std::vector<std::string>> CheckRelocationTarget(const ReadView& v
     const absl::Status asked = probe.Exists(StrCat(relocation.to, "probe")).status();
     return asked.ok() ? std::vector<std::string>() : JudgeProbeError(relocation, asked);
   }
-  std::vector<std::string_view> missing;
-  for (const std::string& file : sample) {
-    const absl::StatusOr<bool> exists = probe.Exists(StrCat(relocation.to, file));
+  std::vector<SampledFile> missing;
+  for (const SampledFile& file : sample) {
+    const absl::StatusOr<bool> exists = probe.Exists(StrCat(relocation.to, file.path), file.size);
     if (!exists.ok()) return JudgeProbeError(relocation, exists.status());
     if (!*exists) missing.push_back(file);
   }
   if (missing.empty()) return std::vector<std::string>();
-  const std::string finding =
-      StrCat(missing.size(), " of ", sample.size(), " sampled files are not there, such as ");
-  for (const std::string_view file : missing) {
-    const absl::StatusOr<bool> stayed = probe.Exists(StrCat(relocation.from, file));
+  const std::string finding = StrCat(missing.size(), " of ", sample.size(),
+                                     " sampled files are not there or are truncated, such as ");
+  for (const SampledFile& file : missing) {
+    const absl::StatusOr<bool> stayed = probe.Exists(StrCat(relocation.from, file.path), file.size);
     if (!stayed.ok()) break;
     if (*stayed) {
-      return RefuseTarget(relocation, StrCat(finding, file, ", which is still in ", relocation.from,
-                                             "; copy the files first"));
+      return RefuseTarget(relocation, StrCat(finding, file.path, ", which is still in ",
+                                             relocation.from, "; copy the files first"));
     }
   }
-  return std::vector{StrCat("as this machine sees ", relocation.to, ", ", finding, missing.front(),
-                            "; if the path is wrong, relocate again")};
+  return std::vector{StrCat("as this machine sees ", relocation.to, ", ", finding,
+                            missing.front().path, "; if the path is wrong, relocate again")};
 }
 
 }  // namespace varve::admin

@@ -1,8 +1,8 @@
 // Looks for a lake's files at the place that `relocate` is about to name.
 //
 // The machine that has the catalog may not see the files at all, so only evidence refuses a target:
-// its bucket does not exist, or it lacks a file that is still at the old place. Anything else that
-// could not be confirmed is a warning.
+// its bucket does not exist, or it lacks all or part of a file that is still at the old place.
+// Anything else that could not be confirmed is a warning.
 //
 // Thread-safety: a free function; any thread.
 #pragma once

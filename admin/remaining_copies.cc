@@ -12,11 +12,11 @@
 #include "catalog/commit_log.h"
 #include "catalog/retained.h"
 #include "catalog/upkeep/deletion_queue.h"
+#include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/recovery_period.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/other_lakes.h"
 #include "lake/files/ownership.h"
-#include "maintenance/file_deletion.h"
 
 namespace varve::admin {
 namespace {
@@ -138,7 +138,7 @@ class CopyCensus {
       std::ranges::copy_if(listed, std::back_inserter(stored),
                            [&](const std::string& path) { return table_.Owns(path); });
     }
-    VARVE_ASSIGN_OR_RETURN(const auto orphans, FindOrphans(main_, stored));
+    VARVE_ASSIGN_OR_RETURN(const auto orphans, FindOrphans(main_.Current(), stored));
     AddIfAny("orphans, or files of open transactions", orphans.size(),
              "ducklake_delete_orphaned_files, or --maintain=orphans");
     return absl::OkStatus();

@@ -73,7 +73,8 @@ absl::Status MoveWholePaths(RowTransaction* rows, Relocation* relocation) {
 
 }  // namespace
 
-absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path, bool dry_run) {
+absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path, bool dry_run,
+                                    bool visits_target) {
   if (data_path.empty() || data_path.find('\0') != std::string_view::npos ||
       !IsValidUtf8(data_path)) {
     return absl::InvalidArgumentError("a data path is a text that is not empty");
@@ -115,6 +116,8 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
   // If the files are not there yet, the server claims the folder later.
   if (!ReadLineage(*catalog).value_or(proto::Lineage()).recorded_data_path().empty()) {
     ClaimDataPath(catalog).IgnoreError();
+  } else if (visits_target) {
+    ClaimDataPathOnce(*catalog);
   }
   return relocation;
 }

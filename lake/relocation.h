@@ -19,9 +19,11 @@ struct Relocation {
 };
 
 // Changes the setting data_path, and every whole path below it, at all snapshots: one commit, which
-// makes no snapshot. No file is touched. Errors: InvalidArgument for a path that is none,
-// FailedPrecondition when the catalog has no data path, Aborted when another transaction changed
-// the same rows meanwhile.
-absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path, bool dry_run);
+// makes no snapshot. No data file is touched. With `visits_target`, even a lake that had no owner
+// record writes one there, so that other lakes spare its files. Errors: InvalidArgument for a path
+// that is none, FailedPrecondition when the catalog has no data path, Aborted when another
+// transaction changed the same rows meanwhile.
+absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path, bool dry_run,
+                                    bool visits_target = false);
 
 }  // namespace varve

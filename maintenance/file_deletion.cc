@@ -173,29 +173,14 @@ absl::Status DeleteScheduledFiles(Catalog* catalog, absl::Time older_than,
   return DeleteScheduledFiles(catalog, is_old, is_cancelled, event);
 }
 
-absl::StatusOr<std::vector<std::string>> FindOrphans(const Catalog& catalog,
-                                                     const std::vector<std::string>& stored) {
-  // By file name, which is unique: a row may spell the folder in another way.
-  absl::flat_hash_set<std::string> unknown;
-  for (const std::string& path : stored) {
-    if (IsClientFile(path)) unknown.insert(std::string(FileNameOf(path)));
-  }
-  VARVE_RETURN_IF_ERROR(ForEachKnownFile(
-      catalog.Current(), [&](std::string_view path) { unknown.erase(ToAbsl(FileNameOf(path))); }));
-  std::vector<std::string> orphans;
-  std::ranges::copy_if(stored, std::back_inserter(orphans), [&](const std::string& path) {
-    return unknown.contains(ToAbsl(FileNameOf(path)));
-  });
-  return orphans;
-}
-
 absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
                             const std::function<bool()>& is_cancelled, MaintenanceEvent* event) {
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> folder,
                          OpenLakeFolder(catalog->Current()));
   VARVE_ASSIGN_OR_RETURN(std::vector<std::string> stored, folder->List());
   VARVE_RETURN_IF_ERROR(RemoveOtherLakes(*catalog, &stored));
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> orphans, FindOrphans(*catalog, stored));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> orphans,
+                         FindOrphans(catalog->Current(), stored));
   std::map<std::string, absl::Time> suspects =
       catalog->listener<MaintenanceJournal>().NoteOrphans(orphans, now);
   event->detail = StrCat(orphans.size(), " of ", stored.size(), " files are not in the catalog");
@@ -203,6 +188,11 @@ absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
   VARVE_ASSIGN_OR_RETURN(const auto enclosing, FindEnclosingLake(*catalog, catalog->Current()));
   if (enclosing.has_value()) {
     StrAppend(&event->detail, "; they stay, because another lake has files in ", *enclosing);
+    return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const auto foreign, FindForeignFile(*catalog, catalog->Current(), stored));
+  if (foreign.has_value()) {
+    StrAppend(&event->detail, "; they stay, because ", ExplainForeignFile(*foreign));
     return absl::OkStatus();
   }
   std::erase_if(suspects, [&](const auto& entry) { return now - entry.second < kOrphanAge; });

@@ -6,8 +6,6 @@
 #pragma once
 
 #include <functional>
-#include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -30,11 +28,6 @@ absl::Status DeleteScheduledFiles(Catalog* catalog, const IsDue& is_due,
 absl::Status DeleteScheduledFiles(Catalog* catalog, absl::Time older_than,
                                   const std::function<bool()>& is_cancelled,
                                   MaintenanceEvent* event);
-
-// Those of the full paths that are named ducklake-*, and that neither the lake nor a ref knows.
-// List them first, so that the catalog has their commits.
-absl::StatusOr<std::vector<std::string>> FindOrphans(const Catalog& catalog,
-                                                     const std::vector<std::string>& stored);
 
 // Counts the files named ducklake-* below the data path that neither the lake nor a ref knows. With
 // `deletes`, removes those that a scan of this process found at least three days before `now`, if

@@ -1,5 +1,6 @@
 #include "objects/file_probe.h"
 
+#include <algorithm>
 #include <cassert>
 #include <filesystem>
 #include <optional>
@@ -31,12 +32,13 @@ absl::StatusOr<std::map<std::string, uint64_t>> FileProbe::ListSizes(std::string
   return sizes;
 }
 
-absl::StatusOr<bool> FileProbe::Exists(std::string_view path) {
+absl::StatusOr<bool> FileProbe::Exists(std::string_view path, uint64_t least_size) {
   if (const std::optional<ObjectPath> object = SplitObjectPath(path)) {
     VARVE_ASSIGN_OR_RETURN(ObjectStore* const bucket, BucketAt(object->bucket_url));
-    VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> first,
-                           bucket->GetRange(object->name, 0, 1));
-    return first.has_value();
+    VARVE_ASSIGN_OR_RETURN(
+        const std::optional<std::string> byte,
+        bucket->GetRange(object->name, std::max<uint64_t>(least_size, 1) - 1, 1));
+    return byte.has_value() && (least_size == 0 || !byte->empty());
   }
   path = WithoutFileScheme(path);
   if (path.find("://") != std::string_view::npos) {
@@ -45,7 +47,8 @@ absl::StatusOr<bool> FileProbe::Exists(std::string_view path) {
   }
   std::error_code error;
   const bool is_there = std::filesystem::exists(path, error) &&
-                        (path.ends_with('/') || !std::filesystem::is_directory(path, error));
+                        (path.ends_with('/') || !std::filesystem::is_directory(path, error)) &&
+                        (least_size == 0 || std::filesystem::file_size(path, error) >= least_size);
   if (error) {
     return absl::UnavailableError(StrCat("looking for ", path, ": ", error.message()));
   }

@@ -19,7 +19,8 @@ class FileProbe {
  public:
   // false only where that is certain. Errors: FailedPrecondition (another kind of path, no
   // credentials), those of the store or the file system.
-  absl::StatusOr<bool> Exists(std::string_view path);
+  // A file with fewer bytes than `least_size` does not count.
+  absl::StatusOr<bool> Exists(std::string_view path, uint64_t least_size = 0);
   // The sizes of the objects below a folder that ends with '/', by their full paths.
   // Requires: it is in a bucket.
   absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view folder);

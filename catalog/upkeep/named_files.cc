@@ -1,12 +1,14 @@
 #include "catalog/upkeep/named_files.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/status.h"
+#include "base/strings.h"
 #include "catalog/change_feed.h"
 #include "catalog/file_search.h"
 #include "catalog/upkeep/deletion_queue.h"
@@ -79,6 +81,22 @@ absl::Status ForEachKnownFile(const ReadView& view,
   for (const QueuedFile& file : queue) visit(file.path);
   return ForEachNamedFile(view, directories,
                           [&](std::string_view path, NamedBy /*by*/) { visit(path); });
+}
+
+absl::StatusOr<std::vector<std::string>> FindOrphans(const ReadView& view,
+                                                     std::span<const std::string> stored) {
+  // By file name, which is unique: a row may spell the folder in another way.
+  absl::flat_hash_set<std::string> unknown;
+  for (const std::string& path : stored) {
+    if (IsClientFile(path)) unknown.insert(std::string(FileNameOf(path)));
+  }
+  VARVE_RETURN_IF_ERROR(ForEachKnownFile(
+      view, [&](std::string_view path) { unknown.erase(ToAbsl(FileNameOf(path))); }));
+  std::vector<std::string> orphans;
+  std::ranges::copy_if(stored, std::back_inserter(orphans), [&](const std::string& path) {
+    return unknown.contains(ToAbsl(FileNameOf(path)));
+  });
+  return orphans;
 }
 
 absl::Status RemoveNamedFiles(const RowTransaction& rows, const TableDirectories& directories,

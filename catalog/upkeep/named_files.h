@@ -12,8 +12,10 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
@@ -38,6 +40,11 @@ absl::Status ForEachNamedFile(const ReadView& view, const TableDirectories& dire
 // The same, and the paths of the deletion queue.
 absl::Status ForEachKnownFile(const ReadView& view,
                               absl::FunctionRef<void(std::string_view)> visit);
+
+// Those of the full paths that are named ducklake-*, and that ForEachKnownFile does not visit.
+// List them before taking the view, so that it has their commits.
+absl::StatusOr<std::vector<std::string>> FindOrphans(const ReadView& view,
+                                                     std::span<const std::string> stored);
 
 struct NameSearch {
   std::set<int64_t> tables;  // are read first, because a file that stays is mostly named there

@@ -1,6 +1,7 @@
 #include "lake/files/other_lakes.h"
 
 #include <algorithm>
+#include <cassert>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -12,10 +13,13 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/lineage.h"
+#include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/owner_record.h"
+#include "objects/file_probe.h"
 #include "objects/object_store.h"
+#include "tiers/path_time.h"
 
 namespace varve {
 namespace {
@@ -84,6 +88,32 @@ absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& cata
   return std::nullopt;
 }
 
+absl::StatusOr<std::optional<std::string>> FindForeignFile(const Catalog& catalog,
+                                                           const ReadView& view,
+                                                           std::span<const std::string> stored) {
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  if (lineage.relocated() == 0) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> orphans, FindOrphans(view, stored));
+  const std::string& former = lineage.relocated_from();
+  FileProbe probe;
+  for (const std::string& orphan : orphans) {
+    if (TimeOfPath(orphan).value_or(kAnyNameTime) > lineage.relocated() / 1'000) continue;
+    assert(orphan.starts_with(data_path));
+    const bool is_of_former_path =
+        !former.empty() &&
+        (orphan.starts_with(former) ||
+         probe.Exists(StrCat(former, orphan.substr(data_path.size()))).value_or(false));
+    if (!is_of_former_path) return orphan;
+  }
+  return std::nullopt;
+}
+
+std::string ExplainForeignFile(std::string_view path) {
+  return StrCat(path, " is older than the relocation of this lake, and may be another lake's; ",
+                "run 'varve adopt' if no other lake has files in the data path");
+}
+
 absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
@@ -127,7 +157,10 @@ absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view
   if (enclosing.has_value()) return RefuseOrphanSearch(*enclosing);
   if (!stored.ok()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const auto nested, FindNestedLakes(catalog, view, *stored));
-  return nested.empty() ? absl::OkStatus() : RefuseOrphanSearch(nested.front());
+  if (!nested.empty()) return RefuseOrphanSearch(nested.front());
+  VARVE_ASSIGN_OR_RETURN(const auto foreign, FindForeignFile(catalog, view, *stored));
+  return foreign.has_value() ? absl::FailedPreconditionError(ExplainForeignFile(*foreign))
+                             : absl::OkStatus();
 }
 
 absl::Status CheckHasNoCopy(const Catalog& catalog, const ReadView& view) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -25,12 +26,21 @@ absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
 absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& catalog,
                                                              const ReadView& view);
 
+// An orphan that is older than the lake's relocation, and is not known to have come with it. It
+// may be of a lake whose record was overwritten by the move, or that has none. nullopt: there is
+// none, or the lake has been adopted since. `stored`: the listing of the data path.
+absl::StatusOr<std::optional<std::string>> FindForeignFile(const Catalog& catalog,
+                                                           const ReadView& view,
+                                                           std::span<const std::string> stored);
+// Why such a file keeps all orphans, and the remedy.
+std::string ExplainForeignFile(std::string_view path);
+
 // Holds the files outside the data path that another lake has written in its own, as those of a
 // table that has moved here. That lake's refs and backups may need them. For one thread.
 absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const ReadView& view);
 
 // FailedPrecondition: another lake has its record in, above or below the data path, which this
-// lists.
+// lists, or there is a foreign file.
 absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view);
 
 // FailedPrecondition: a copy or a former owner of this lake has its record in the data path.

@@ -5,13 +5,14 @@
 #include <cassert>
 #include <filesystem>
 #include <memory>
-#include <mutex>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/clock.h"
+#include "base/mutex.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/uuid.h"
@@ -232,7 +233,8 @@ absl::StatusOr<FoundRecords> ReadRecordsOfDataPath(const ReadView& view,
 }
 
 struct FirstClaim : CommitListener {
-  std::once_flag once;
+  Mutex mutex;
+  std::optional<Csn> csn ABSL_GUARDED_BY(mutex);  // of the state that had the data path
 };
 
 struct ProgressSeen : LastingListener {
@@ -245,9 +247,10 @@ absl::StatusOr<FoundRecords> WriteRecordIfUnclaimed(const Catalog& main, const R
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file, OwnerRecordFile::In(data_path, view, lineage));
   VARVE_ASSIGN_OR_RETURN(FoundRecords found, file.Read());
-  const bool has_records = found.own.has_value() || !found.others.empty();
-  if (lineage.awaits_adoption() && (has_records || OpenLakeFolder(view).ok())) {
-    file.NoteCopy(main).IgnoreError();  // a rehearsal may only read there
+  if (lineage.awaits_adoption()) {
+    if (found.own.has_value() || !found.others.empty() || OpenLakeFolder(view).ok())
+      file.NoteCopy(main).IgnoreError();  // a rehearsal may only read there
+    return found;
   }
   if (found.own.has_value()) return found;
   VARVE_ASSIGN_OR_RETURN(const FileOwnership unrecorded,
@@ -326,11 +329,13 @@ absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit
 
 void ClaimDataPathOnce(const Catalog& catalog) {
   const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
-  std::call_once(main.listener<FirstClaim>().once, [&] {
-    const absl::StatusOr<proto::Lineage> lineage = ReadLineage(main);
-    if (lineage.ok())
-      WriteRecordIfUnclaimed(main, LatestView(main), *lineage).status().IgnoreError();
-  });
+  FirstClaim& claim = main.listener<FirstClaim>();
+  const MutexLock lock(&claim.mutex);
+  if (claim.csn.has_value() && !main.listener<Relocations>().HasMovedSince(*claim.csn)) return;
+  const ReadView view = LatestView(main);
+  claim.csn = view.csn();
+  const absl::StatusOr<proto::Lineage> lineage = ReadLineage(main);
+  if (lineage.ok()) WriteRecordIfUnclaimed(main, view, *lineage).status().IgnoreError();
 }
 
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
@@ -396,6 +401,8 @@ absl::Status CarryOwnership(const Catalog& main, const std::string& to, RowTrans
       if (folder != to) lineage.add_former_data_paths(folder);
     }
     if (shares_files) lineage.add_former_data_paths(from);
+    lineage.set_relocated_from(lineage.relocated() == 0 ? from : "");
+    lineage.set_relocated(absl::ToUnixMicros(absl::Now()));
     PutLineage(lineage, &commit);
     return absl::OkStatus();
   });
@@ -417,7 +424,8 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   Adoption adoption{.was_owner = found.own.has_value() && !has_other_owner &&
                                  !lineage.awaits_adoption() && lineage.fenced_by().empty() &&
                                  !left_behind.has_value() && CountPredecessors(*main, found) == 0 &&
-                                 FindCopySinceAdoption(found) == nullptr};
+                                 FindCopySinceAdoption(found) == nullptr &&
+                                 lineage.relocated() == 0};
   if (adoption.was_owner) return adoption;
   adoption.former = left_behind.value_or(has_other_owner ? found.own->home : "");
   if (adoption.former == LocationOfCatalog(*main)) adoption.former.clear();
@@ -445,6 +453,8 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   }
   lineage.set_awaits_adoption(false);
   lineage.clear_fenced_by();
+  lineage.clear_relocated();
+  lineage.clear_relocated_from();
   VARVE_RETURN_IF_ERROR(main->Commit({.prepare = [&](Commit& commit) {
     PutLineage(lineage, &commit);
     return AppendAudit(

@@ -69,8 +69,9 @@ absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit
 // Requires: the catalog takes commits.
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
 
-// Writes that record, the first time that it is called on an open catalog, and commits nothing. So
-// a lake has it before its first file. A failure is left to ClaimDataPath.
+// Writes that record, or notes a catalog that may not among the copies, the first time that it is
+// called on an open catalog or after a relocation, and commits nothing. So a lake is known in its
+// data path before its first file. A failure is left to ClaimDataPath.
 void ClaimDataPathOnce(const Catalog& catalog);
 
 // Renews the owner's progress record (progress_record.h), if there have been commits.

@@ -12,6 +12,8 @@
 #include "base/strings.h"
 #include "catalog/commit_queue.h"
 #include "catalog/upkeep/file_paths.h"
+#include "lake/files/ownership.h"
+#include "lake/relocation.h"
 #include "maintenance/file_deletion.h"
 #include "refs/lifecycle.h"
 #include "tests/store/support/temp_dir.h"
@@ -67,6 +69,20 @@ TEST_F(OrphansTest, AFileThatTheCatalogComesToKnowStays) {
   ASSERT_EQ(catalog_->Commit({.prepare = schedule}), absl::OkStatus());
   ASSERT_EQ(ScanOnDay(5), absl::OkStatus());
   EXPECT_TRUE(Exists("ducklake-late"));
+}
+
+TEST_F(OrphansTest, ThoseThatWereInTheDataPathBeforeARelocationStayUntilAnAdoption) {
+  const std::string name = "ducklake-01900000-0000-7000-8000-000000000000.parquet";
+  ASSERT_EQ(Relocate(catalog_.get(), dir_ / "elsewhere/", false).status(), absl::OkStatus());
+  Touch(name);
+  ASSERT_EQ(Relocate(catalog_.get(), data_, false).status(), absl::OkStatus());
+  ASSERT_EQ(ScanOnDay(0), absl::OkStatus());
+  ASSERT_EQ(ScanOnDay(3), absl::OkStatus());
+  EXPECT_THAT(event_.detail, ::testing::HasSubstr("may be another lake's"));
+  EXPECT_TRUE(Exists(name));
+  ASSERT_EQ(Adopt(catalog_.get()).status(), absl::OkStatus());
+  ASSERT_EQ(ScanOnDay(3), absl::OkStatus());
+  EXPECT_FALSE(Exists(name));
 }
 
 TEST_F(OrphansTest, NoneGoesIfTheyAreOverATenthOfTheFiles) {

@@ -29,6 +29,8 @@ class RelocateTest(StoreTest):
         self.cloud.objects[f"old/{FILE}"] = b"PAR1"
         for target in "s3://bucket/new/", f"{self.home}/new/":
             self.assertIn(f"{FILE}, which is still in s3://bucket/old/", self.relocate(target, succeeds=False))
+        self.cloud.objects[f"new/{FILE}"] = b"PA"
+        self.assertIn("truncated", self.relocate("s3://bucket/new/", succeeds=False))
         self.cloud.objects[f"new/{FILE}"] = b"PAR1"
         self.assertNotIn("sampled", self.relocate("s3://bucket/new/"))
         self.assertEqual(self.data_path(), "s3://bucket/new/")

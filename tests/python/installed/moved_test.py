@@ -85,3 +85,63 @@ def test_so_does_a_moved_one_that_writes_into_its_successor(tmp_path):
     with varvelake.open(tmp_path / "old/lake.varve") as moved:
         moved.duckdb().sql("CREATE TABLE u AS FROM range(100)")
     assert_deletes_no_orphans(tmp_path / "project/lake.varve")
+
+
+def delete_orphans(lake):
+    query = "SELECT count(*) FROM ducklake_delete_orphaned_files('lake', cleanup_all => true)"
+    return lake.duckdb().sql(query).fetchone()[0]
+
+
+@pytest.mark.parametrize("skip_check", [False, True])
+def test_a_relocation_over_the_record_of_another_lake_spares_its_files(tmp_path, skip_check):
+    for name in "ab":
+        new_lake(tmp_path / f"{name}.varve", tmp_path / name)
+    shutil.copytree(tmp_path / "b", tmp_path / "a", dirs_exist_ok=True)
+    with varvelake.open(tmp_path / "b.varve") as lake:
+        lake.run("relocate", tmp_path / "a", skip_check=skip_check)
+        with pytest.raises(duckdb.Error, match="may be another lake's"):
+            delete_orphans(lake)
+    with varvelake.open(tmp_path / "a.varve") as lake:
+        assert total(lake) == 4950
+
+
+@pytest.mark.parametrize("is_copied", [True, False])
+def test_own_orphans_go_if_the_former_path_has_them_and_else_after_an_adoption(lake, tmp_path, is_copied):
+    shutil.copy(next((tmp_path / "data").rglob("*.parquet")),
+                tmp_path / "data/main/t/ducklake-01900000-0000-7000-8000-000000000000.parquet")
+    (shutil.copytree if is_copied else shutil.move)(tmp_path / "data", tmp_path / "new")
+    lake.run("relocate", tmp_path / "new")
+    if not is_copied:
+        with pytest.raises(duckdb.Error, match="varve adopt"):
+            delete_orphans(lake)
+        lake.run("adopt")
+    assert (delete_orphans(lake), total(lake)) == (1, 4950)
+
+
+def test_a_truncated_copy_is_refused(lake, tmp_path):
+    shutil.copytree(tmp_path / "data", tmp_path / "new")
+    file = next((tmp_path / "new").rglob("*.parquet"))
+    file.write_bytes(file.read_bytes()[:-1])
+    with pytest.raises(varvelake.Refused, match="truncated"):
+        lake.run("relocate", tmp_path / "new")
+
+
+def test_a_lake_that_is_relocated_into_a_folder_of_another_is_spared_at_once(tmp_path):
+    for name in "ab":
+        new_lake(tmp_path / f"{name}.varve", tmp_path / name)
+    shutil.copytree(tmp_path / "b/main", tmp_path / "a/b/main")
+    with varvelake.open(tmp_path / "b.varve") as lake:
+        lake.run("relocate", tmp_path / "a/b")
+    with varvelake.open(tmp_path / "a.varve") as lake, pytest.raises(duckdb.Error, match="another lake has files"):
+        delete_orphans(lake)
+
+
+def test_further_relocations_do_not_make_the_files_of_another_lake_its_own(tmp_path):
+    for name in "ab":
+        new_lake(tmp_path / f"{name}.varve", tmp_path / name)
+    with varvelake.open(tmp_path / "b.varve") as lake:
+        for source, target in "ba", "ac", "ca", "ab", "ba":
+            shutil.copytree(tmp_path / source, tmp_path / target, dirs_exist_ok=True)
+            lake.run("relocate", tmp_path / target)
+            with pytest.raises(duckdb.Error, match="may be another lake's"):
+                delete_orphans(lake)
