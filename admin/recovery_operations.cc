@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "catalog/catalog_state.h"
 #include "catalog/ref_state.h"
+#include "lake/files/other_lakes.h"
 #include "lake/heal/report_table.h"
 #include "lake/row_merger.h"
 #include "maintenance/file_contents.h"
@@ -125,6 +126,11 @@ absl::StatusOr<Report> RunRelocate(const Call& call, const Context& /*context*/,
   VARVE_ASSIGN_OR_RETURN(Report report,
                          ReportOf(Relocate(catalog, data_path, call.is_dry_run(), visits_target)));
   report.warnings = std::move(warnings);
+  if (visits_target && !call.is_dry_run()) {
+    if (const absl::Status alone = CheckHasNoCopy(*catalog, catalog->Current()); !alone.ok())
+      report.warnings.push_back(
+          StrCat("clean-ups do not know what a copy needs: ", MessageOf(alone)));
+  }
   return report;
 }
 

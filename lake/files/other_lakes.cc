@@ -29,6 +29,11 @@ bool NamesAnother(const FoundRecords& found, const proto::Lineage& lineage) {
   return !found.others.empty() || (found.own.has_value() && found.own->id != lineage.id());
 }
 
+// A copy writes files of its own, although it is not of another lake.
+bool HasOtherWriter(const FoundRecords& found, const proto::Lineage& lineage) {
+  return NamesAnother(found, lineage) || !found.copies.empty();
+}
+
 // Up to the root or the bucket. Each ends with a slash.
 void AddFoldersAbove(std::string_view folder, std::set<std::string>* above) {
   const std::optional<ObjectPath> object = SplitObjectPath(folder);
@@ -59,7 +64,7 @@ absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
     std::string folder = path.substr(0, path.size() - FileNameOf(path).size());
     if (folder.size() <= data_path.size() + 1 || std::ranges::count(nested, folder) > 0) continue;
     const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view, lineage);
-    if (!found.ok() || NamesAnother(*found, lineage)) nested.push_back(std::move(folder));
+    if (!found.ok() || HasOtherWriter(*found, lineage)) nested.push_back(std::move(folder));
   }
   return nested;
 }
@@ -82,7 +87,7 @@ absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& cata
       if (lineage.recorded_data_path() == data_path) return found.status();
       break;
     }
-    if (found.ok() ? NamesAnother(*found, lineage) : absl::IsDataLoss(found.status()))
+    if (found.ok() ? HasOtherWriter(*found, lineage) : absl::IsDataLoss(found.status()))
       return folder;
   }
   return std::nullopt;

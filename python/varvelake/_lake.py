@@ -197,9 +197,9 @@ class Lake:
             if check["about"] == "abandoned commit":
                 warnings.warn(f"{check['found']}; {check['what to do']}", stacklevel=3)
             if check["about"] == "ownership" and "is a copy" in check["found"]:
-                warnings.warn("this catalog is a copy, and may share its data path with the original: "
-                              "run('relocate', PATH) if you have copied the files too, and run('adopt') once no "
-                              "other catalog needs them", stacklevel=3)
+                warnings.warn("this catalog is a copy until you run('adopt'); do that once no other catalog needs the "
+                              "files in its data path. If it still has the original's, and you have copied the files "
+                              "too, first run('relocate', PATH)", stacklevel=3)
 
     def _call(self, command: str, arguments: Sequence[object], /, **flags: object) -> subprocess.CompletedProcess[str]:
         self._check_open()

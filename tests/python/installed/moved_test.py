@@ -145,3 +145,19 @@ def test_further_relocations_do_not_make_the_files_of_another_lake_its_own(tmp_p
             lake.run("relocate", tmp_path / target)
             with pytest.raises(duckdb.Error, match="may be another lake's"):
                 delete_orphans(lake)
+
+
+@pytest.mark.filterwarnings("ignore:this catalog is a copy")
+@pytest.mark.parametrize("ignored", ["nothing", "_varve*"])
+def test_a_copy_below_the_data_path_of_its_original_is_spared(tmp_path, ignored):
+    new_lake(tmp_path / "a.varve", tmp_path / "a")
+    shutil.copytree(tmp_path / "a.varve", tmp_path / "b.varve")
+    shutil.copytree(tmp_path / "a", tmp_path / "b", ignore=shutil.ignore_patterns(ignored))
+    shutil.move(tmp_path / "b", tmp_path / "a/b")
+    with varvelake.open(tmp_path / "b.varve") as copy:
+        copy.run("relocate", tmp_path / "a/b")
+    with varvelake.open(tmp_path / "a.varve") as lake:
+        with pytest.raises(duckdb.Error, match="another lake has files"):
+            delete_orphans(lake)
+        with pytest.warns(UserWarning, match="what a copy needs"):
+            lake.run("relocate", tmp_path / "a/b")
