@@ -20,6 +20,7 @@
 #include "lake/commit/initial_defaults.h"
 #include "lake/commit/inlined_schema_version.h"
 #include "lake/commit/inlined_structs.h"
+#include "lake/commit/outliving_deletes.h"
 #include "lake/commit/raised_schema_version.h"
 #include "lake/commit/relative_paths.h"
 #include "lake/commit/row_id_ranges.h"
@@ -317,6 +318,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "branch-garbage",
      .origins = {kMerge},
      .run = [](PipelineRun& run) { return run.pending.stage_server_rows(); }},
+    {.stage = Stage::kDerive,
+     .name = "outliving-deletes",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return EraseOutlivingDeletes(run.rows); },
+     .needs_guard = true},
     {.stage = Stage::kDerive, .name = "dropped-lake", .origins = {kClient, kDump}, .run = NoteDrop},
     {.stage = Stage::kDerive, .name = "inheritance", .origins = {kDump}, .run = InheritDump},
     {.stage = Stage::kDerive, .name = "owner-record", .origins = {kClient}, .run = Claim},

@@ -47,10 +47,13 @@ absl::Status CheckNewNotNulls(const CommitView& commit) {
     const auto [table, evidence] = search;
     VARVE_ASSIGN_OR_RETURN(const auto nulls, FindLiveNulls(commit, table, ids, evidence));
     if (nulls.empty()) continue;
-    return InvalidCommit(InfoOf(Rule::kNullInNotNullColumn).name,
-                         StrCat("column ", nulls.begin()->first, " of table ", table,
-                                " becomes NOT NULL, but has a NULL in ", nulls.begin()->second),
-                         "update or delete those rows first, and rewrite their files");
+    return InvalidCommit(
+        InfoOf(Rule::kNullInNotNullColumn).name,
+        StrCat("column ", nulls.begin()->first, " of table ", table,
+               " becomes NOT NULL, but has a NULL in ", nulls.begin()->second,
+               evidence == NullEvidence::kProof ? "" : ", perhaps in a deleted row"),
+        "update or delete those rows, and run ducklake_rewrite_data_files with "
+        "delete_threshold => 0");
   }
   return absl::OkStatus();
 }

@@ -316,6 +316,14 @@ class InvariantsTest(GuardedLakeTest):
         self.commit(add("table_column_stats", "2, 2, true, NULL, 'a', 'b', NULL"))
         self.assertIsNone(self.commit(REQUIRE_V))
 
+    def test_an_expiry_takes_along_a_delete_file_that_has_outlived_its_data_file(self):
+        self.start()
+        self.assertIsNone(self.commit(snapshot("deleted_from_table:2") + end("data_file", "data_file_id = 2")))
+        expiry = erase("snapshot", "snapshot_id < 5") + erase("snapshot_changes", "snapshot_id < 5")
+        self.assertIsNone(self.commit(expiry + erase("data_file", "data_file_id = 2")))
+        self.assertEqual(self.errors(), set())
+        self.assertIn((4,), self.server.sql("SELECT data_file_id FROM ducklake_files_scheduled_for_deletion"))
+
     def test_what_the_rows_imply_is_added(self):
         comment = end("tag", "object_id = 2") + add("tag", "2, 5, NULL, 'comment', 'y'")
         for sql, expected in [

@@ -41,6 +41,14 @@ class SdkTest(unittest.TestCase):
             self.duck("UPDATE n SET id = id + 1")
         self.server.varve("verify", "--read-files")
 
+    def test_it_expires_a_data_file_that_its_delete_file_outlives(self):
+        self.duck("""INSERT INTO t (id) FROM range(40); DELETE FROM t WHERE id < 20; DELETE FROM t;
+            INSERT INTO t (id) FROM range(30)""")
+        self.sdk("connect().expire_snapshots(versions=list(range(5)))")
+        self.assertIn("main.t: 30 rows", self.server.varve("golden"))
+        self.assertEqual(self.duck("DELETE FROM t WHERE id > 4; CHECKPOINT; SELECT count(*), max(id) FROM t"), [(5, 4)])
+        self.server.varve("verify", "--read-files")
+
     def test_polars_ducklake_reads_its_files(self):
         self.assertEqual(self.sdk("""
             from polars_ducklake import scan_ducklake
