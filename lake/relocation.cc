@@ -82,7 +82,10 @@ absl::StatusOr<Relocation> Relocate(Catalog* catalog, std::string_view data_path
   Relocation relocation;
   relocation.to = data_path.ends_with('/') ? std::string(data_path) : StrCat(data_path, "/");
   RowTransaction rows(catalog);
-  VARVE_RETURN_IF_ERROR(CheckHasNoRefs(*rows.base().state(), "relocate"));
+  if (const absl::Status refs = CheckHasNoRefs(*rows.base().state(), "relocate"); !refs.ok()) {
+    return absl::FailedPreconditionError(
+        StrCat(MessageOf(refs), "; a symbolic link at the former path needs no relocation"));
+  }
   VARVE_RETURN_IF_ERROR(MoveDataPath(&rows, &relocation));
   if (relocation.from == relocation.to) {
     return relocation;

@@ -416,7 +416,12 @@ absl::Status Retraction::RefuseFor(const ReadView& view,
         }
         return absl::OkStatus();
       }));
-  if (is_restore) why += "; it is a restore, so if it has undone the commit, nothing is left to do";
+  if (is_restore) {
+    why = StrCat(
+        "a later restore has changed its rows; if that has undone the commit, nothing is "
+        "left to do. Otherwise: ",
+        why);
+  }
   return absl::FailedPreconditionError(why);
 }
 

@@ -268,6 +268,8 @@ class Branch(Lake):
 
     def publish(self) -> Rows:
         """Merges it into main now, and closes it."""
+        if self._is_closed and not self._is_gone:
+            raise Error(f"branch {self.name!r} is closed, and was kept; publish it with lake.merge({self.name!r})")
         try:
             server_start = self._query(SERVER_START)
         except NotFound:

@@ -329,3 +329,10 @@ def test_a_block_says_what_became_of_its_branch(lake):
         insert(load)
         lake.merge("load")
     assert count(lake) == 101
+
+
+def test_a_branch_that_is_closed_in_its_block_is_kept(lake):
+    with pytest.raises(varvelake.Error, match="was kept"), lake.branch("load") as load:
+        load.duckdb().sql("DELETE FROM t")
+        load.close()
+    assert (count(lake), count(lake.ref("load"))) == (100, 0)
