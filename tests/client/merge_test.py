@@ -203,12 +203,21 @@ class ByEffectTest(MergeCase):
                 self.assertEqual(self.on("m", "FROM t ORDER BY i"), rows)
 
     def test_an_unmerge_keeps_rows_that_were_loaded_again(self):
-        for table, definition in ("t", "COMMENT ON TABLE t IS 'c';"), ("n", "CREATE TABLE n(i INT, s TEXT);"):
-            for rows in 3, 30:
-                self.diverge("", definition + insert(table, 500, rows))
-                self.varve("merge", "b")
-                self.on("m", f"DELETE FROM {table} WHERE i >= 500;" + insert(table, 500, rows))
+        create = "CREATE TABLE n(i INT, s TEXT);"
+
+        def load_twice(table, definition, rows):
+            self.diverge("", definition + insert(table, 500, rows))
+            self.varve("merge", "b")
+            self.on("m", f"DELETE FROM {table} WHERE i >= 500;" + insert(table, 500, rows))
+
+        for rows in 3, 30:
+            for table, definition in ("t", "ALTER TABLE t ALTER i SET DEFAULT 1;"), ("n", create):
+                load_twice(table, definition, rows)
                 self.assertRaisesRegex(CommandError, "its rows have changed since", self.varve, "unmerge", "b")
+            load_twice("t", "COMMENT ON TABLE t IS 'c';", rows)  # a comment is undone on its own
+            loaded = self.on("m", "FROM t ORDER BY i")
+            self.varve("unmerge", "b")
+            self.assertEqual(self.on("m", "FROM t ORDER BY i"), loaded)
 
     def test_an_unmerge_keeps_a_change_that_was_made_again_after_an_undo(self):
         def unmerge_rows():
