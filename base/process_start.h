@@ -8,6 +8,7 @@
 
 namespace varve {
 
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization): reading the clock does not throw
 inline const absl::Time kProcessStart = absl::Now();
 
 }  // namespace varve
