@@ -47,7 +47,7 @@ mapfile -t needed <"$work/needed"
 install -m 644 "${needed[@]}" "$libraries"
 packages_of "${needed[@]}" >"$work/packages" || fail "the licence of a library is unknown"
 # These are compiled into the program from their headers, or linked statically.
-printf '%s\n' librocksdb-dev libasio-dev libtomlplusplus-dev nlohmann-json3-dev >>"$work/packages"
+printf '%s\n' librocksdb-dev libabsl-dev libasio-dev libtomlplusplus-dev nlohmann-json3-dev >>"$work/packages"
 sort -u "$work/packages" | while read -r package; do
   install -m 644 "/usr/share/doc/${package%:*}/copyright" "$licenses/${package%:*}"
   dpkg-query -W -f='${Package} ${Version}, from the source package ${source:Package} ${source:Version}\n' "$package"

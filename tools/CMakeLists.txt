@@ -32,6 +32,13 @@ if(sources)
     find_path(toml_headers toml++/toml.h REQUIRED)
     target_include_directories(varve_program SYSTEM PRIVATE "${toml_headers}")
   endif()
+  # Abseil's 35 shared libraries double the time that a command or a worker takes to start. Its archives come first,
+  # so that the linker drops those. Later versions stay shared, because the systems that have them link RE2 with them.
+  if(absl_VERSION VERSION_LESS 20230000 AND NOT VARVE_SANITIZE)
+    file(GLOB abseil "${absl_DIR}/../../libabsl_*.a")
+    list(FILTER abseil EXCLUDE REGEX "libabsl_(flags|random)[^/]*$")
+    target_link_options(varve_program INTERFACE "LINKER:--as-needed,--whole-archive" ${abseil} LINKER:--no-whole-archive)
+  endif()
   # tests/ links the same objects once more, with its switches.
   add_executable(varve)
   target_link_libraries(varve PRIVATE varve_program $<TARGET_NAME_IF_EXISTS:varve_allocation_hooks>)
