@@ -34,15 +34,11 @@ absl::StatusOr<std::vector<SampledFile>> SampleOfFiles(const ReadView& view,
   uint64_t stride = 1;
   int64_t newest_id = -1;
   SampledFile newest;
-  const auto visit = [&](const RowReader& row) {
-    if (row.IsNull(2)) return;
-    const std::string path =
-        directories.Resolve(row.IntOrNull(1), row.Text(2), row.Bool(3, /*if_null=*/true))
-            .value_or("");
-    if (!path.starts_with(data_path)) return;
-    const SampledFile file = {
-        .path = path.substr(data_path.size()),
-        .size = static_cast<uint64_t>(std::max<int64_t>(row.IntOrNull(4).value_or(0), 0))};
+  const auto visit = [&](const RowReader& row, std::string_view path) {
+    if (!path.starts_with(data_path)) return absl::OkStatus();
+    const int64_t size = row.IntOrNull(kFirstMoreFileColumn).value_or(0);
+    const SampledFile file = {.path = std::string(path.substr(data_path.size())),
+                              .size = static_cast<uint64_t>(std::max<int64_t>(size, 0))};
     if (row.Int(0) > newest_id) {
       newest_id = row.Int(0);
       newest = file;
@@ -53,13 +49,9 @@ absl::StatusOr<std::vector<SampledFile>> SampleOfFiles(const ReadView& view,
       sample.resize(sample.size() / 2);
       stride *= 2;
     }
+    return absl::OkStatus();
   };
-  for (const auto& [relation, id] :
-       {std::pair{kDataFile, "data_file_id"}, std::pair{kDeleteFile, "delete_file_id"}}) {
-    VARVE_RETURN_IF_ERROR(
-        ForEachRow(view, relation, {id, "table_id", "path", "path_is_relative", "file_size_bytes"},
-                   {.rows = ScanRows::kAllVersions}, visit));
-  }
+  VARVE_RETURN_IF_ERROR(ForEachFileRow(view, directories, visit, "file_size_bytes"));
   if (!newest.path.empty() && std::ranges::count(sample, newest) == 0) sample.push_back(newest);
   return sample;
 }

@@ -190,7 +190,8 @@ absl::Status ScanForOrphans(Catalog* catalog, bool deletes, absl::Time now,
     StrAppend(&event->detail, "; they stay, because another lake has files in ", *enclosing);
     return absl::OkStatus();
   }
-  VARVE_ASSIGN_OR_RETURN(const auto foreign, FindForeignFile(*catalog, catalog->Current(), stored));
+  VARVE_ASSIGN_OR_RETURN(const auto foreign,
+                         FindForeignFile(*catalog, catalog->Current(), orphans));
   if (foreign.has_value()) {
     StrAppend(&event->detail, "; they stay, because ", ExplainForeignFile(*foreign));
     return absl::OkStatus();

@@ -74,15 +74,17 @@ class TableDirectories {
 inline constexpr RelationId kFileRelations[] = {kDataFile, kDeleteFile};
 
 // Calls `visit(row, full_path)`, which returns a status, for every stored version of one of
-// kFileRelations whose path can be resolved. The row's first columns are its id and its table's id.
-template <typename View, typename Visit>
+// kFileRelations whose path can be resolved. The row's first columns are its id and its table's id;
+// `more_columns` begin at kFirstMoreFileColumn.
+inline constexpr size_t kFirstMoreFileColumn = 4;
+template <typename View, typename Visit, typename... Names>
 absl::Status ForEachFileRow(const View& view, const RelationRef& relation,
                             const TableDirectories& directories, ScanOptions options,
-                            const Visit& visit) {
+                            const Visit& visit, const Names&... more_columns) {
   options.rows = ScanRows::kAllVersions;
   return ForEachRow(view, relation,
                     {relation->columns.column(*relation->unique_column).name, "table_id", "path",
-                     "path_is_relative"},
+                     "path_is_relative", more_columns...},
                     std::move(options), [&](const RowReader& row) -> absl::Status {
                       std::optional<std::string> path =
                           row.IsNull(2) ? std::nullopt
@@ -93,12 +95,12 @@ absl::Status ForEachFileRow(const View& view, const RelationRef& relation,
 }
 
 // The same for both of kFileRelations.
-template <typename Visit>
+template <typename Visit, typename... Names>
 absl::Status ForEachFileRow(const ReadView& view, const TableDirectories& directories,
-                            const Visit& visit) {
+                            const Visit& visit, const Names&... more_columns) {
   for (const RelationId relation : kFileRelations) {
-    VARVE_RETURN_IF_ERROR(
-        ForEachFileRow(view, view.relations().FindById(relation), directories, {}, visit));
+    VARVE_RETURN_IF_ERROR(ForEachFileRow(view, view.relations().FindById(relation), directories, {},
+                                         visit, more_columns...));
   }
   return absl::OkStatus();
 }

@@ -95,11 +95,10 @@ absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& cata
 
 absl::StatusOr<std::optional<std::string>> FindForeignFile(const Catalog& catalog,
                                                            const ReadView& view,
-                                                           std::span<const std::string> stored) {
+                                                           std::span<const std::string> orphans) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   if (lineage.relocated() == 0) return std::nullopt;
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> orphans, FindOrphans(view, stored));
   const std::string& former = lineage.relocated_from();
   FileProbe probe;
   for (const std::string& orphan : orphans) {
@@ -163,7 +162,9 @@ absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view
   if (!stored.ok()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const auto nested, FindNestedLakes(catalog, view, *stored));
   if (!nested.empty()) return RefuseOrphanSearch(nested.front());
-  VARVE_ASSIGN_OR_RETURN(const auto foreign, FindForeignFile(catalog, view, *stored));
+  if (lineage.relocated() == 0) return absl::OkStatus();  // without reading every file row
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> orphans, FindOrphans(view, *stored));
+  VARVE_ASSIGN_OR_RETURN(const auto foreign, FindForeignFile(catalog, view, orphans));
   return foreign.has_value() ? absl::FailedPreconditionError(ExplainForeignFile(*foreign))
                              : absl::OkStatus();
 }

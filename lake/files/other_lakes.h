@@ -28,10 +28,10 @@ absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& cata
 
 // An orphan that is older than the lake's relocation, and is not known to have come with it. It
 // may be of a lake whose record was overwritten by the move, or that has none. nullopt: there is
-// none, or the lake has been adopted since. `stored`: the listing of the data path.
+// none, or the lake has been adopted since. Requires: `orphans` lie in the data path.
 absl::StatusOr<std::optional<std::string>> FindForeignFile(const Catalog& catalog,
                                                            const ReadView& view,
-                                                           std::span<const std::string> stored);
+                                                           std::span<const std::string> orphans);
 // Why such a file keeps all orphans, and the remedy.
 std::string ExplainForeignFile(std::string_view path);
 

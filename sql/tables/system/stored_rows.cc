@@ -11,6 +11,7 @@
 #include "sql/tables/system/definition_text.h"
 #include "sql/tables/system/roles.h"
 #include "sql/tables/system/system_rows.h"
+#include "sql/tables/system/system_tables.h"
 #include "sql/values/array_text.h"
 
 namespace varve::sql {
@@ -116,7 +117,7 @@ absl::Status AddSourcesOf(const SystemRelation& view, const SystemContext& conte
   for (const PgQuery__RangeVar* name : TableNamesIn(*tree->statements()[0]->stmt)) {
     const std::string_view schema = TextOf(name->schemaname);
     const FoundRelation read =
-        FindRelation(context, schema == "current" ? "public" : schema, TextOf(name->relname));
+        FindRelation(context, schema == kCurrentSchema ? "public" : schema, TextOf(name->relname));
     if (read && read.relation->oid >= kFirstUserOid && read.relation != &view) {
       AddDependency(kPgRewrite, view.oid, read.relation->oid, 0, 'n', rows);
     }

@@ -17,6 +17,8 @@ namespace varve::sql {
 
 inline constexpr std::string_view kPgCatalog = "pg_catalog";
 inline constexpr std::string_view kInformationSchema = "information_schema";
+// DuckLake's tables with the rows of one snapshot.
+inline constexpr std::string_view kCurrentSchema = "current";
 
 // The table of this name, in small letters; null: there is none. `schema` empty: as an unqualified
 // name is looked up, in pg_catalog. `facts`: for the tables that FindStoredRows or FindGrantRows

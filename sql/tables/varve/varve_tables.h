@@ -27,13 +27,12 @@
 #include "lake/access/object_rights.h"
 #include "lake/inspect/health.h"
 #include "sql/tables/system/system_context.h"
+#include "sql/tables/system/system_tables.h"
 #include "sql/tables/table.h"
 
 namespace varve::sql {
 
 inline constexpr std::string_view kVarveSchema = "varve";
-// DuckLake's tables with the rows of one snapshot.
-inline constexpr std::string_view kCurrentSchema = "current";
 
 struct VarveContext {
   std::shared_ptr<const Catalog> catalog;
