@@ -63,7 +63,8 @@ function(varve_precompiled name)
   file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/${name}.cc" CONTENT "")
   add_library(${name} OBJECT "${PROJECT_BINARY_DIR}/${name}.cc")
   target_link_libraries(${name} PRIVATE
-    varve_options absl::flat_hash_map absl::statusor absl::strings absl::time RocksDB::rocksdb-shared GTest::gmock)
+    varve_options absl::flat_hash_map absl::statusor absl::strings absl::time RocksDB::rocksdb-shared GTest::gmock
+    protobuf::libprotobuf)
   foreach(layer IN LISTS ARG_PROTOS)
     target_link_libraries(${name} PRIVATE varve_${layer}_proto)
   endforeach()
@@ -74,9 +75,11 @@ function(varve_precompiled name)
   target_precompile_headers(${name} PRIVATE
     <algorithm> <array> <atomic> <charconv> <filesystem> <fstream> <functional> <map> <memory> <mutex>
     <optional> <random> <set> <span> <string> <string_view> <thread> <utility> <variant> <vector>
+    <absl/container/btree_map.h> <absl/container/btree_set.h>
     <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h> <absl/status/statusor.h>
     <absl/strings/ascii.h> <absl/strings/escaping.h> <absl/strings/match.h> <absl/strings/str_cat.h>
-    <absl/time/time.h> <rocksdb/db.h> ${ARG_HEADERS})
+    <absl/time/time.h> <google/protobuf/generated_message_reflection.h> <google/protobuf/message.h>
+    <google/protobuf/repeated_field.h> <rocksdb/db.h> ${ARG_HEADERS})
   add_dependencies(varve_generated ${name})
 endfunction()
 
@@ -103,6 +106,12 @@ function(varve_compile_as_tests target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O0>)
 endfunction()
 
+# These have a name that another file of their folder uses too.
+set(varve_compiled_alone
+  bench/read_bench.cc columnar/encoding/frames.cc lake/lost_ids.cc tests/catalog/changes_made_test.cc
+  tests/columnar/pack_damage_test.cc tests/lake/heal_random_test.cc tests/lake/transaction_inlined_test.cc
+  tests/tools/program.cc tests/tools/tier_commands_test.cc)
+
 # varve_unity(<target> <source>...): compiles the files of a folder in groups of VARVE_UNITY. What files instantiate and
 # inline from the same headers is half of what is left of a build, and a group pays for it once. So names in unnamed
 # namespaces are unique in their folder, which also shows what stands there twice.
@@ -112,13 +121,15 @@ function(varve_unity target)
   endif()
   set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
   foreach(source IN LISTS ARGN)
-    cmake_path(GET source PARENT_PATH folder)
-    file(RELATIVE_PATH folder "${PROJECT_SOURCE_DIR}" "${folder}")
+    file(RELATIVE_PATH path "${PROJECT_SOURCE_DIR}" "${source}")
+    cmake_path(GET path PARENT_PATH folder)
     string(MAKE_C_IDENTIFIER "${folder}" folder)
     list(APPEND sources_of_${folder} "${source}")
     list(LENGTH sources_of_${folder} count)
     math(EXPR group "(${count} - 1) / ${VARVE_UNITY}")
-    set_source_files_properties("${source}" PROPERTIES UNITY_GROUP "${folder}_${group}")
+    if(NOT path IN_LIST varve_compiled_alone)
+      set_source_files_properties("${source}" PROPERTIES UNITY_GROUP "${folder}_${group}")
+    endif()
   endforeach()
 endfunction()
 

@@ -1,6 +1,7 @@
 # Programs that show the library at work; each is also run as a test.
 add_executable(write_catalog write_catalog.cc)
 target_link_libraries(write_catalog PRIVATE varve_options varve_lake)
+target_precompile_headers(write_catalog REUSE_FROM varve_lake_headers)
 add_test(NAME examples/write_catalog
          COMMAND sh -c "rm -rf example.varve && '$<TARGET_FILE:write_catalog>' example.varve")
 set_tests_properties(examples/write_catalog PROPERTIES

@@ -3,7 +3,8 @@
 The unnamed namespaces of files that are compiled together become one. The compiler finds names that are defined twice,
 but not an overload that fits a call better than the function of the caller's own file. So a function in an unnamed
 namespace may share its name with another one of its folder, or of a header, only if no call fits both: they differ in the
-number of parameters, or in one that does not convert. Prints what clashes; exits with 1 if anything does.
+number of parameters, or in one that does not convert. Nor may a constant there hide that of a header from another file.
+Prints what clashes; exits with 1 if anything does.
 
 Usage: overload_test.py <root of the repository>
 """
@@ -16,6 +17,8 @@ FOLDERS = ["base", "mvcc", "columnar", "relations", "store", "tiers", "catalog",
            "web", "tools", "golden", "bench", "tests"]
 FUNCTION = re.compile(r"^(?!return\b|using\b|namespace\b|struct\b|class\b|enum\b|static_assert\b|[A-Z_]+\()"
                       r"[A-Za-z][\w:<>,&*\[\]. ]*[ &*>](\w+)\(", re.M)
+CONSTANT = re.compile(r"^(?:inline )?const(?:expr)? [^=({;]*\b(k[A-Z]\w*)(?:\[\w*\])? ?[={]", re.M)
+UNSCOPED_ENUM = re.compile(r"^enum (?!class)[^{;]*{(.*?)};", re.M | re.S)
 STRINGS = re.compile(r"\b(string|string_view|char ?\*|NullableText|Slice)$")
 NUMBERS = re.compile(r"\b(u?int\d*(_t)?|u?int128_t|size_t|ptrdiff_t|double|float|bool|char|long|unsigned|auto|"
                      r"SnapshotId|Csn|Oid|RelationId|Id)$")
@@ -73,6 +76,23 @@ def may_both_fit(kinds_a, kinds_b):
     return False
 
 
+def hidden_constants(root):
+    """Each constant of a source outside tests/ that a header has too, with a later source of the folder that means the header's."""
+    texts = {path: path.read_text() for folder in FOLDERS for path in sorted((root / folder).rglob("*"))
+             if folder != "tests" and path.suffix in (".h", ".cc")}
+    defined = {path: set(CONSTANT.findall(text)) for path, text in texts.items()}
+    of_headers = set().union(*(names for path, names in defined.items() if path.suffix == ".h"))
+    for enumerators in UNSCOPED_ENUM.findall("".join(text for path, text in texts.items() if path.suffix == ".h")):
+        of_headers.update(re.findall(r"^  (k\w+)", enumerators, re.M))
+    sources = [path for path in texts if path.suffix == ".cc"]
+    for i, path in enumerate(sources):
+        for name in sorted(defined[path] & of_headers):
+            for other in sources[i + 1:]:
+                if (other.parent == path.parent and name not in defined[other]
+                        and re.search(rf"(?<!::)\b{name}\b(?! ?=[^=])", texts[other])):
+                    yield path.relative_to(root), name, other.relative_to(root)
+
+
 def main():
     root = pathlib.Path(sys.argv[1])
     hidden = collections.defaultdict(list)  # (folder, name): functions in unnamed namespaces
@@ -100,6 +120,9 @@ def main():
                     clashes += 1
                     print(f"{path.relative_to(root)}: {name}({', '.join(parameters)}) may be taken for "
                           f"{name}({', '.join(other[3])}) of {other[0].relative_to(root)}: give it a name of its own")
+    for path, name, other in hidden_constants(root):
+        clashes += 1
+        print(f"{path}: {name} hides the constant of a header from {other}: give it a name of its own")
     sys.exit(1 if clashes else 0)
 
 

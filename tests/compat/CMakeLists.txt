@@ -3,6 +3,7 @@
 # Programs written against d0b0062, linked as they were then. Do not edit them to make them compile.
 add_executable(d0b0062_write_catalog d0b0062/write_catalog.cc)
 target_link_libraries(d0b0062_write_catalog PRIVATE varve_options varve_catalog)
+target_compile_options(d0b0062_write_catalog PRIVATE -O0)
 varve_test(compat_test "${CMAKE_CURRENT_SOURCE_DIR}/d0b0062/interface" PRECOMPILED varve_catalog_test_headers varve_catalog)
 
 if(VARVE_SQL)
