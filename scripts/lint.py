@@ -23,8 +23,11 @@ ROOT = Path(__file__).resolve().parent.parent
 CLANG_TIDY = shutil.which("clang-tidy-22") or "clang-tidy"
 # Library headers take longer to parse than our files, so several files of a folder are one translation unit.
 FILES_PER_UNIT = 64
-# The static analyzer's budget per function. Nearly every test body exhausts it, whatever its size.
-ANALYZER_NODES = 10_000
+# The static analyzer follows only calls of small functions: to follow all takes three times as long. Nearly every test
+# body exhausts the budget of nodes, whatever its size.
+ANALYZER_CONFIG = "mode=shallow,max-nodes=10000"
+# Of a compile command: precompiled headers, which may be missing or stale, and what must be the same for all users of one.
+IGNORED_FLAGS = re.compile("^-Xclang$|^-include|cmake_pch|^-O|^-fPI|^-pthread$")
 
 
 class Compilation(NamedTuple):
@@ -52,14 +55,13 @@ def suffix_of(file: Path) -> str:
 
 
 def read_compilations(build: Path) -> dict[Path, Compilation]:
-    """How each source is compiled, without precompiled headers, which may be missing or stale."""
     database = build / "compile_commands.json"
     if not database.exists():
         sys.exit(f"lint: {database} does not exist: run 'make lint', or name a build folder with --build")
     compilations = {}
     for entry in json.loads(database.read_text()):
         command, _, output = entry["command"].partition(" -o ")
-        flags = [flag for flag in shlex.split(command)[1:] if not re.search("^-Xclang$|^-include|cmake_pch", flag)]
+        flags = [flag for flag in shlex.split(command)[1:] if not IGNORED_FLAGS.search(flag)]
         sources = [entry["file"]]
         if "/Unity/" in entry["file"]:
             sources = re.findall(r'#include "(.+)"', Path(entry["file"]).read_text())
@@ -71,10 +73,23 @@ def read_compilations(build: Path) -> dict[Path, Compilation]:
 
 def compilation_of(file: Path, compilations: dict[Path, Compilation]) -> Compilation:
     """Headers, and sources outside this build, borrow the flags of the source with the most similar path."""
+    if file in compilations:
+        return compilations[file]
     return compilations[max(compilations, key=lambda source: len(os.path.commonprefix([source, file])))]
 
 
-def tidy_unit(files: Sequence[Path], compilation: Compilation, build: Path) -> bool:
+def precompile_libraries(build: Path, output: Path) -> list[str]:
+    """The flags that spare a unit the common headers of libraries. None without the compiler of this clang-tidy."""
+    compiler = Path(shutil.which(CLANG_TIDY) or CLANG_TIDY).resolve().with_name("clang++")
+    headers = build / "CMakeFiles/varve_headers.dir/cmake_pch.hxx"
+    if not compiler.exists() or not headers.exists():
+        return []
+    subprocess.run([compiler, "-std=c++20", "-w", "-xc++-header", "-fpch-instantiate-templates", headers, "-o", output],
+                   check=True)
+    return ["-include-pch", str(output)]
+
+
+def tidy_unit(files: Sequence[Path], flags: Sequence[str], build: Path) -> bool:
     checks = output_of(CLANG_TIDY, "--list-checks", files[0], "--").partition(":")[2].split()
     # The analyzer follows included .cc files only if the including file has "UnifiedSource" in its name.
     with tempfile.NamedTemporaryFile("w", dir=build, prefix="UnifiedSource", suffix=".cc") as unit:
@@ -83,8 +98,7 @@ def tidy_unit(files: Sequence[Path], compilation: Compilation, build: Path) -> b
         main_file = files[0] if [file.suffix for file in files] == [".cc"] else Path(unit.name)
         return passes(CLANG_TIDY, "--quiet", "--checks=-*," + ",".join(checks), "--warnings-as-errors=*",
                       "--header-filter=" + "|".join(re.escape(str(file.relative_to(ROOT))) for file in files),
-                      main_file, "--", *compilation.flags,
-                      "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={ANALYZER_NODES}")
+                      main_file, "--", *flags, "-Xclang", "-analyzer-config", "-Xclang", ANALYZER_CONFIG)
 
 
 def tidy(files: Sequence[Path], build: Path, jobs: int) -> bool:
@@ -95,8 +109,9 @@ def tidy(files: Sequence[Path], build: Path, jobs: int) -> bool:
     groups = collections.defaultdict(list)
     for file in files:
         groups[file.parent, compilation_of(ROOT / file, compilations)].append(ROOT / file)
-    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        runs = [pool.submit(tidy_unit, group[first:first + FILES_PER_UNIT], compilation, build)
+    with tempfile.TemporaryDirectory(dir=build) as work, concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+        precompiled = precompile_libraries(build, Path(work, "libraries.pch")) if len(groups) > 1 else []
+        runs = [pool.submit(tidy_unit, group[first:first + FILES_PER_UNIT], [*compilation.flags, *precompiled], build)
                 for (_, compilation), group in sorted(groups.items(), key=lambda item: -len(item[1]))
                 for first in range(0, len(group), FILES_PER_UNIT)]
     return all(run.result() for run in runs)
