@@ -59,7 +59,9 @@ TEST_P(ScenarioTest, ShowsTheExpectedRowsAtEverySnapshot) {
   }
 }
 
-TEST_P(ScenarioTest, ShowsThemWhenEveryChangeCountsAsLarge) {
+class ScenarioOfLargeChangesTest : public ScenarioTest {};
+
+TEST_P(ScenarioOfLargeChangesTest, ShowsThemWhenEveryChangeCountsAsLarge) {
   auto [name, state] = GetParam();
   state.as_client = !state.native;
   const absl::Cleanup reset = [rows = RowsOfLargeChange()] { SetRowsOfLargeChange(rows); };
@@ -123,15 +125,15 @@ TEST_P(ScenarioThroughRefsTest, ShowsTheExpectedRowsOnBranchesAndTags) {
   EXPECT_EQ(CompareExpectations(*expected, *seen), "") << "catalog " << state.says;
 }
 
-// To be quick, each scenario runs in one state, and the states take turns. GOLDEN_ALL_REFS=1: in
-// all.
-std::vector<ScenarioTest::ParamType> PairsForRefs() {
-  const bool wants_all = std::getenv("GOLDEN_ALL_REFS") != nullptr;
+// To be quick, each scenario runs in one of every `stride` states, and the states take turns.
+// GOLDEN_ALL_STATES=1: in all.
+std::vector<ScenarioTest::ParamType> SampleOfPairs(size_t stride) {
+  const bool wants_all = std::getenv("GOLDEN_ALL_STATES") != nullptr;
   const std::vector<std::string> names = ScenarioNames();
   std::vector<ScenarioTest::ParamType> pairs;
   for (size_t i = 0; i < names.size(); ++i) {
     for (size_t j = 0; j < StorageStates().size(); ++j) {
-      if (wants_all || j == i % StorageStates().size()) {
+      if (wants_all || j % stride == i % stride) {
         pairs.emplace_back(names[i], StorageStates()[j]);
       }
     }
@@ -168,7 +170,9 @@ INSTANTIATE_TEST_SUITE_P(Golden, ScenarioOfDuckLake11Test,
                          testing::Combine(testing::ValuesIn(ScenariosOfAnyVersion()),
                                           testing::ValuesIn(FarthestStates())),
                          TestName);
-INSTANTIATE_TEST_SUITE_P(Golden, ScenarioThroughRefsTest, testing::ValuesIn(PairsForRefs()),
+INSTANTIATE_TEST_SUITE_P(Golden, ScenarioThroughRefsTest,
+                         testing::ValuesIn(SampleOfPairs(StorageStates().size())), TestName);
+INSTANTIATE_TEST_SUITE_P(Golden, ScenarioOfLargeChangesTest, testing::ValuesIn(SampleOfPairs(4)),
                          TestName);
 INSTANTIATE_TEST_SUITE_P(Golden, ScenarioTest,
                          testing::Combine(testing::ValuesIn(ScenarioNames()),

@@ -24,7 +24,7 @@ def elf_hash(name: bytes) -> bytes:
 
 def lower(file: Path) -> None:
     listing = subprocess.check_output(["readelf", "--wide", "--section-headers", "--dyn-syms", file], text=True)
-    if re.findall(rf"(\S+)@{re.escape(NEW.decode())}\b", listing) != [WAIT]:
+    if re.findall(rf" (\S+)@{re.escape(NEW.decode())}\b", listing) != [WAIT]:
         return
     content = bytearray(file.read_bytes())
     for section, new, old in (".dynstr", NEW, OLD), (".gnu.version_r", elf_hash(NEW), elf_hash(OLD)):
