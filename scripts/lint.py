@@ -26,7 +26,8 @@ FILES_PER_UNIT = 64
 # The static analyzer follows only calls of small functions: to follow all takes three times as long. Nearly every test
 # body exhausts the budget of nodes, whatever its size.
 ANALYZER_CONFIG = "mode=shallow,max-nodes=10000"
-# Of a compile command: precompiled headers, which may be missing or stale, and what must be the same for all users of one.
+# Left out of a compile command: precompiled headers, which may be missing or stale, and flags on which the users of one
+# precompiled header would disagree.
 IGNORED_FLAGS = re.compile("^-Xclang$|^-include|cmake_pch|^-O|^-fPI|^-pthread$")
 
 
