@@ -184,8 +184,7 @@ class KeeperCensus {
     if (!folder.ok()) return absl::OkStatus();  // no client can delete them then
     VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> stored, (*folder)->List());
     for (const std::string& path : stored) {
-      if ((IsClientFile(path) || path.ends_with(".parquet")) && IsWanted(path) &&
-          !files_.contains(path)) {
+      if (MayClientDelete(path) && IsWanted(path) && !files_.contains(path)) {
         files_[path].keepers.insert(KeeperOf(*holder));
       }
     }

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "catalog/catalog_state.h"
 #include "catalog/ref_state.h"
+#include "lake/files/lake_storage.h"
 #include "lake/files/other_lakes.h"
 #include "lake/heal/report_table.h"
 #include "lake/row_merger.h"
@@ -126,6 +127,10 @@ absl::StatusOr<Report> RunRelocate(const Call& call, const Context& /*context*/,
   VARVE_ASSIGN_OR_RETURN(Report report,
                          ReportOf(Relocate(catalog, data_path, call.is_dry_run(), visits_target)));
   report.warnings = std::move(warnings);
+  if (!IsAbsolutePath(planned.to)) {
+    report.warnings.push_back(StrCat("the data path '", planned.to, "' is relative, so each ",
+                                     "client reads and writes below its own working directory"));
+  }
   if (visits_target && !call.is_dry_run()) {
     if (const absl::Status alone = CheckHasNoCopy(*catalog, catalog->Current()); !alone.ok())
       report.warnings.push_back(
@@ -233,7 +238,8 @@ changes if a later commit depends on it. Its files are scheduled for deletion.)"
 Changes the data path, and absolute paths under it, at every snapshot. Move or copy
 the files yourself, and reattach the clients. PATH is refused if its bucket does not
 exist, or if it lacks a sampled file that is still at the old path. Merge or drop all
-branches and tags before you move a file; --dry-run checks that.)"}},
+branches and tags before you move a file; --dry-run checks that. Afterwards,
+'varve verify --files' looks for every file.)"}},
   };
 }
 

@@ -7,12 +7,12 @@
 #include <utility>
 #include <vector>
 
+#include "base/file_url.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/change_feed.h"
 #include "catalog/file_search.h"
 #include "catalog/upkeep/deletion_queue.h"
-#include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/ref_files.h"
 
 namespace varve {
@@ -83,19 +83,22 @@ absl::Status ForEachKnownFile(const ReadView& view,
                           [&](std::string_view path, NamedBy /*by*/) { visit(path); });
 }
 
-absl::StatusOr<std::vector<std::string>> FindOrphans(const ReadView& view,
-                                                     std::span<const std::string> stored) {
-  // By file name, which is unique: a row may spell the folder in another way.
+absl::StatusOr<std::vector<std::string>> FindOrphans(
+    const ReadView& view, std::span<const std::string> stored,
+    absl::FunctionRef<bool(std::string_view path)> is_deletable) {
+  // By file name where that is unique: a row may spell the folder in another way.
+  const auto key_of = [](std::string_view path) {
+    return ToAbsl(IsClientFile(path) ? FileNameOf(path) : WithoutFileScheme(path));
+  };
   absl::flat_hash_set<std::string> unknown;
   for (const std::string& path : stored) {
-    if (IsClientFile(path)) unknown.insert(std::string(FileNameOf(path)));
+    if (is_deletable(path)) unknown.emplace(key_of(path));
   }
-  VARVE_RETURN_IF_ERROR(ForEachKnownFile(
-      view, [&](std::string_view path) { unknown.erase(ToAbsl(FileNameOf(path))); }));
+  VARVE_RETURN_IF_ERROR(
+      ForEachKnownFile(view, [&](std::string_view path) { unknown.erase(key_of(path)); }));
   std::vector<std::string> orphans;
-  std::ranges::copy_if(stored, std::back_inserter(orphans), [&](const std::string& path) {
-    return unknown.contains(ToAbsl(FileNameOf(path)));
-  });
+  std::ranges::copy_if(stored, std::back_inserter(orphans),
+                       [&](const std::string& path) { return unknown.contains(key_of(path)); });
   return orphans;
 }
 

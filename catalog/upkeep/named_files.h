@@ -24,6 +24,7 @@
 #include "catalog/read_view.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/file_paths.h"
+#include "catalog/upkeep/path_aliases.h"
 #include "catalog/upkeep/reclaimable.h"
 #include "relations/payload_codec.h"
 
@@ -41,10 +42,11 @@ absl::Status ForEachNamedFile(const ReadView& view, const TableDirectories& dire
 absl::Status ForEachKnownFile(const ReadView& view,
                               absl::FunctionRef<void(std::string_view)> visit);
 
-// Those of the full paths that are named ducklake-*, and that ForEachKnownFile does not visit.
+// Those of the full paths that are deletable, and that ForEachKnownFile does not visit.
 // List them before taking the view, so that it has their commits.
-absl::StatusOr<std::vector<std::string>> FindOrphans(const ReadView& view,
-                                                     std::span<const std::string> stored);
+absl::StatusOr<std::vector<std::string>> FindOrphans(
+    const ReadView& view, std::span<const std::string> stored,
+    absl::FunctionRef<bool(std::string_view path)> is_deletable = IsClientFile);
 
 struct NameSearch {
   std::set<int64_t> tables;  // are read first, because a file that stays is mostly named there

@@ -47,6 +47,11 @@ inline bool IsClientFile(std::string_view path) {
   return path.substr(path.find_last_of("/\\") + 1).starts_with("ducklake-");
 }
 
+// Whether a client's orphan deletion may take it: DuckDB's takes any Parquet file.
+inline bool MayClientDelete(std::string_view path) {
+  return IsClientFile(path) || path.ends_with(".parquet");
+}
+
 // By the texts alone. s3:// may reach any service's bucket, and az://container any account.
 bool MayLieIn(std::string_view path, std::string_view folder);
 

@@ -37,11 +37,6 @@ std::string ParentFolderOf(std::string_view path) {
   return std::string(path.substr(0, path.rfind('/') + 1));
 }
 
-// Clients resolve any other against their own directory.
-bool IsAbsolutePath(std::string_view path) {
-  return path.starts_with('/') || path.find("://") != std::string_view::npos;
-}
-
 // Files with the same one fail alike: their bucket or scheme, or "" for this machine.
 std::string_view ServiceOf(std::string_view path) {
   if (const std::optional<ObjectPath> object = SplitObjectPath(path)) return object->bucket_url;
@@ -50,6 +45,10 @@ std::string_view ServiceOf(std::string_view path) {
 }
 
 }  // namespace
+
+bool IsAbsolutePath(std::string_view path) {
+  return path.starts_with('/') || path.find("://") != std::string_view::npos;
+}
 
 absl::StatusOr<LakeStorage> LakeStorage::Open(ReadView view) {
   VARVE_ASSIGN_OR_RETURN(TableDirectories directories, TableDirectories::Load(view.state()));

@@ -95,4 +95,7 @@ inline bool IsDeletedOnRollback(std::string_view path) {
 // LakeStorage::OpenFolder.
 absl::StatusOr<std::unique_ptr<DataFolder>> OpenLakeFolder(const ReadView& view);
 
+// Clients resolve any other against their own directory.
+bool IsAbsolutePath(std::string_view path);
+
 }  // namespace varve

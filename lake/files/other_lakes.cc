@@ -102,19 +102,20 @@ absl::StatusOr<std::optional<std::string>> FindForeignFile(const Catalog& catalo
   const std::string& former = lineage.relocated_from();
   FileProbe probe;
   for (const std::string& orphan : orphans) {
-    if (TimeOfPath(orphan).value_or(kAnyNameTime) > lineage.relocated() / 1'000) continue;
+    if (TimeOfPath(orphan).value_or(0) > lineage.relocated() / 1'000) continue;
     assert(orphan.starts_with(data_path));
     const bool is_of_former_path =
         !former.empty() &&
         (orphan.starts_with(former) ||
-         probe.Exists(StrCat(former, orphan.substr(data_path.size()))).value_or(false));
+         (IsClientFile(orphan) &&
+          probe.Exists(StrCat(former, orphan.substr(data_path.size()))).value_or(false)));
     if (!is_of_former_path) return orphan;
   }
   return std::nullopt;
 }
 
 std::string ExplainForeignFile(std::string_view path) {
-  return StrCat(path, " is older than the relocation of this lake, and may be another lake's; ",
+  return StrCat(path, " may be another lake's, from before the relocation of this one; ",
                 "run 'varve adopt' if no other lake has files in the data path");
 }
 
@@ -163,7 +164,7 @@ absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view
   VARVE_ASSIGN_OR_RETURN(const auto nested, FindNestedLakes(catalog, view, *stored));
   if (!nested.empty()) return RefuseOrphanSearch(nested.front());
   if (lineage.relocated() == 0) return absl::OkStatus();  // without reading every file row
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> orphans, FindOrphans(view, *stored));
+  VARVE_ASSIGN_OR_RETURN(const auto orphans, FindOrphans(view, *stored, MayClientDelete));
   VARVE_ASSIGN_OR_RETURN(const auto foreign, FindForeignFile(catalog, view, orphans));
   return foreign.has_value() ? absl::FailedPreconditionError(ExplainForeignFile(*foreign))
                              : absl::OkStatus();

@@ -26,9 +26,9 @@ absl::StatusOr<std::vector<std::string>> FindNestedLakes(const Catalog& catalog,
 absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& catalog,
                                                              const ReadView& view);
 
-// An orphan that is older than the lake's relocation, and is not known to have come with it. It
-// may be of a lake whose record was overwritten by the move, or that has none. nullopt: there is
-// none, or the lake has been adopted since. Requires: `orphans` lie in the data path.
+// An orphan that is neither newer than the lake's relocation, by its name, nor known to have come
+// with it. It may be of a lake whose record was overwritten by the move, or that has none. nullopt:
+// there is none, or the lake has been adopted since. Requires: `orphans` lie in the data path.
 absl::StatusOr<std::optional<std::string>> FindForeignFile(const Catalog& catalog,
                                                            const ReadView& view,
                                                            std::span<const std::string> orphans);

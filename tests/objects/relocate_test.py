@@ -56,3 +56,9 @@ class RelocateTest(StoreTest):
         for target in "s3://bucket/new/", "gs://bucket/new/", "hf://new/":
             self.assertIn(f"{target} was not checked", self.relocate(target))
             self.assertEqual(self.data_path(), target)
+
+    def test_a_relative_path_is_taken_with_a_warning(self):
+        self.varve("init", "--catalog=lake", "--data-path=/old/")
+        for flags in [], ["--skip-check"]:
+            self.assertIn("'new/' is relative", self.relocate("new", *flags))
+            self.assertNotIn("relative", self.relocate(f"{self.home}/new", *flags))

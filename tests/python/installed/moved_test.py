@@ -105,6 +105,21 @@ def test_a_relocation_over_the_record_of_another_lake_spares_its_files(tmp_path,
         assert total(lake) == 4950
 
 
+@pytest.mark.parametrize("name", ["part-0.parquet", "ducklake-0.parquet"])
+def test_a_relocation_spares_files_whose_names_tell_no_time(lake, tmp_path, name):
+    own = tmp_path / "data/part-0.parquet"
+    lake.duckdb().sql(f"COPY t TO '{own}'; CALL ducklake_add_data_files('lake', 't', '{own}')")
+    shutil.copytree(tmp_path / "data", tmp_path / "new")
+    lake.run("relocate", tmp_path / "new")
+    assert delete_orphans(lake) == 0
+    (tmp_path / "new/in").mkdir()
+    shutil.copy(own, tmp_path / "new/in" / name)
+    with pytest.raises(duckdb.Error, match=f"in/{name} may be another lake's"):
+        delete_orphans(lake)
+    lake.run("adopt")
+    assert (delete_orphans(lake), total(lake)) == (1, 9900)
+
+
 @pytest.mark.parametrize("is_copied", [True, False])
 def test_own_orphans_go_if_the_former_path_has_them_and_else_after_an_adoption(lake, tmp_path, is_copied):
     shutil.copy(next((tmp_path / "data").rglob("*.parquet")),
