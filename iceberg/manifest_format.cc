@@ -87,8 +87,8 @@ void EncodeEntry(const proto::IcebergManifest& manifest, const Entry& entry,
   const bool is_deletes = entry.kind() == Entry::DELETES;
   const bool is_removed = manifest.status() == proto::IcebergManifest::DELETED;
   out->Long(manifest.status());
-  for (const int64_t number :
-       {is_removed ? manifest.snapshot() : entry.snapshot(), entry.sequence(), entry.sequence()}) {
+  for (const int64_t number : {is_removed ? manifest.snapshot() : entry.snapshot(),
+                               DataSequenceOf(entry), entry.sequence()}) {
     out->Optional(true);
     out->Long(number);
   }

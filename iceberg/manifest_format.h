@@ -21,6 +21,11 @@ struct Manifest {
   bool has_deletes() const { return entries->front()->kind() == Entry::DELETES; }
 };
 
+// Deletes apply to the files whose number is not greater than theirs.
+inline int64_t DataSequenceOf(const Entry& entry) {
+  return entry.has_data_sequence() ? entry.data_sequence() : entry.sequence();
+}
+
 // `metrics`: one for each entry.
 absl::StatusOr<std::string> EncodeManifest(const Manifest& manifest, const proto::IcebergSpec& spec,
                                            const Json& schema,

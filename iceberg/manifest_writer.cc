@@ -56,7 +56,7 @@ absl::StatusOr<Manifest> WriteManifest(const TableLoad& load, const NewSnapshot&
   listed.set_least_sequence(listed.sequence());
   for (const EntryRef& entry : entries) {
     if (status != Listed::DELETED)
-      listed.set_least_sequence(std::min(listed.least_sequence(), entry->sequence()));
+      listed.set_least_sequence(std::min(listed.least_sequence(), DataSequenceOf(*entry)));
     listed.set_rows(SaturatingSum(listed.rows(), entry->rows()));
     listed.set_file_bytes(SaturatingSum(listed.file_bytes(), entry->bytes()));
   }
@@ -110,11 +110,15 @@ absl::StatusOr<std::set<std::string>> FindStaleManifests(const TableLoad& load,
 absl::StatusOr<std::vector<Manifest>> WriteManifests(const TableLoad& load,
                                                      std::span<const Manifest> parents,
                                                      const NewSnapshot& next) {
+  const auto is_deletes = [](const EntryRef& entry) { return entry->kind() == Entry::DELETES; };
+  const bool adds_deletes = std::ranges::any_of(next.change.added, is_deletes);
   std::vector<EntryRef> added;
   for (const EntryRef& entry : next.change.added) {
     auto numbered = std::make_shared<Entry>(*entry);
     numbered->set_snapshot(next.snapshot.id());
     numbered->set_sequence(next.snapshot.sequence());
+    // PyIceberg before 0.11 ignores deletes that have the number of their data file.
+    if (adds_deletes && !is_deletes(entry)) numbered->set_data_sequence(numbered->sequence() - 1);
     added.push_back(std::move(numbered));
   }
   // These come first, because Spark's streams count their position in all of a snapshot's

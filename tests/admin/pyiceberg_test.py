@@ -48,6 +48,16 @@ class PyIcebergTest(IcebergTest):
         self.apply()
         self.assert_agrees(self.client)
 
+    def test_deletes_come_after_a_data_file_of_the_same_snapshot(self):
+        """PyIceberg before 0.11 ignores them otherwise."""
+        self.insert_files(1, 10)
+        self.do("delete", {1, 2}, "parquet")
+        self.must("gc", "apply", "--keep-last=1", self.flag)
+        self.assert_agrees(self.client)
+        self.assertEqual(len(self.engine.history()), 1)
+        numbers = self.engine.sequence_numbers()
+        self.assertLess(max(numbers["DATA"]), min(numbers["POSITION_DELETES"]))
+
     def test_refs(self):
         self.insert_files(2)
         self.must("branch", "create", "ci/1", self.flag)

@@ -49,6 +49,15 @@ class Reader:
     def planned_files(self, **scan):
         return len(list(self.scan(**scan).plan_files()))
 
+    def sequence_numbers(self):
+        """The data sequence numbers of the live files, under "DATA" and "POSITION_DELETES"."""
+        numbers = {}
+        for manifest in self.table.current_snapshot().manifests(self.table.io):
+            for entry in manifest.fetch_manifest_entry(self.table.io):
+                assert manifest.min_sequence_number <= entry.sequence_number <= entry.file_sequence_number
+                numbers.setdefault(entry.data_file.content.name, []).append(entry.sequence_number)
+        return numbers
+
     def planned_paths(self):
         return [task.file.file_path for task in self.scan().plan_files()]
 
