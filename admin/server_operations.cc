@@ -72,24 +72,25 @@ absl::StatusOr<Report> RunUserList(const Call& /*call*/, const Context& /*contex
     std::erase_if(user.privileges, has_ended);
     const std::string created = FormatTimestamp(user.created);
     if (user.grants.empty() && user.groups.empty() && user.privileges.empty()) {
-      report.rows.push_back({user.name, "", "", created});
+      report.rows.push_back({user.name, "", "", created, ""});
     }
     for (const UserGrant& grant : user.grants) {
       report.rows.push_back({user.name, std::string(kRoleNames[static_cast<size_t>(grant.role)]),
-                             grant.lake, created});
+                             grant.lake, created, ""});
     }
     for (const std::string& group : user.groups) {
-      report.rows.push_back({user.name, StrCat("member of ", group), "", created});
+      report.rows.push_back({user.name, StrCat("member of ", group), "", created, ""});
     }
     for (const PrivilegeGrant& grant : user.privileges) {
-      report.rows.push_back({user.name, grant.ToText(), grant.target.database, created});
+      report.rows.push_back({user.name, grant.ToText(), grant.target.database, created,
+                             grant.target.metadata_schema});
     }
   }
   VARVE_ASSIGN_OR_RETURN(User everybody, LoadPublic(*users));
   std::erase_if(everybody.privileges, has_ended);
   const auto add = [&](std::string text, const PrivilegeTarget& target) {
-    report.rows.push_back(
-        {kPublicLabel, std::move(text), target.database, FormatTimestamp(everybody.created)});
+    report.rows.push_back({kPublicLabel, std::move(text), target.database,
+                           FormatTimestamp(everybody.created), target.metadata_schema});
   };
   for (const PrivilegeGrant& grant : everybody.privileges) add(grant.ToText(), grant.target);
   for (const LaterTables& tables : everybody.later_tables) add(tables.ToText(), tables.target);
@@ -206,7 +207,8 @@ authenticate.)"}}),
        .role = Role::kAdmin,
        .target = Target::kUsers,
        .access = Access::kRead,
-       .columns = {{"name"}, {"role"}, {"lake"}, {"created", TypeKind::kTimestampTz}},
+       .columns =
+           {{"name"}, {"role"}, {"lake"}, {"created", TypeKind::kTimestampTz}, {"metadata_schema"}},
        .run = RunUserList,
        .layout = Layout::kRows},
       {.name = "promote",

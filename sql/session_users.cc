@@ -193,13 +193,15 @@ absl::StatusOr<std::string> SessionState::RunUserStatement(const PgQuery__Node& 
       admin::Authorize(context.caller, varve::Role::kAdmin, admin::Target::kUsers));
   // A grant on a database or a metadata schema needs no choice, and one on an object finds none
   // then.
+  const std::string search_path(settings.Get("search_path").value_or(""));
   const LakeRef lake =
-      ChooseLake(*names.database,
-                 {.search_path = settings.Get("search_path").value_or(""), .user = options.user})
+      ChooseLake(*names.database, {.search_path = search_path, .user = options.user})
           .value_or(names.database->DefaultLake());
+  const std::vector<std::string> path = SchemasOnSearchPath(*names.database, search_path);
   VARVE_ASSIGN_OR_RETURN(const Users users, PendingUsers(*this, context));
   const absl::StatusOr<UserPlan> plan =
-      PlanGrant(statement, {*names.database, context.database, *lake, users, transaction.get()});
+      PlanGrant(statement, {*names.database, context.database, *lake, users, transaction.get(),
+                            !path.empty() && path.front() == lake->schema});
   const bool revokes_on_database =
       is_grant && !statement.grant_stmt->is_grant &&
       statement.grant_stmt->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE;

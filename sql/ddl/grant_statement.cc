@@ -21,6 +21,7 @@ namespace varve::sql {
 namespace {
 
 constexpr std::string_view kInvalidGrantOperation = "0LP01";
+constexpr std::string_view kAmbiguousName = "42P09";
 constexpr char kAppliesToExisting[] = "default privileges also apply to the existing tables";
 
 absl::Status UnsupportedGrant(std::string_view what, std::string_view hint) {
@@ -129,6 +130,7 @@ class GrantPlanner {
     VARVE_ASSIGN_OR_RETURN(const Privileges privileges, PrivilegesOf(grant));
     std::vector<ListedGrant> targets;
     std::vector<ListedName> names;
+    std::vector<std::string> warnings;
     for (const PgQuery__Node* object : ListOf(grant.n_objects, grant.objects)) {
       if (grant.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE) {
         VARVE_ASSIGN_OR_RETURN(PrivilegeGrant target, OnDatabase(StringOf(object)));
@@ -136,7 +138,9 @@ class GrantPlanner {
       } else if (object->node_case == PG_QUERY__NODE__NODE_RANGE_VAR) {
         names.push_back(NameOfTable(*object->range_var));
       } else if (scope_.database.FindLake(StringOf(object)) != nullptr) {
-        targets.push_back({OnMetadataSchema(StringOf(object))});
+        VARVE_RETURN_IF_ERROR(grant.is_grant
+                                  ? ChooseGrantedSchema(StringOf(object), &targets, &warnings)
+                                  : ListRevokedSchemas(StringOf(object), &targets, &warnings));
       } else {
         names.push_back(NameOfSchema(StringOf(object)));
       }
@@ -146,7 +150,10 @@ class GrantPlanner {
       VARVE_ASSIGN_OR_RETURN(targets.emplace_back(),
                              grant.is_grant ? OnLiveObject(name) : OnBearers(std::move(name)));
     }
-    return Plan(grant, privileges, std::move(targets), /*is_default=*/false);
+    VARVE_ASSIGN_OR_RETURN(UserPlan plan,
+                           Plan(grant, privileges, std::move(targets), /*is_default=*/false));
+    plan.warnings.insert(plan.warnings.end(), warnings.begin(), warnings.end());
+    return plan;
   }
 
   absl::StatusOr<UserPlan> Defaults(const PgQuery__AlterDefaultPrivilegesStmt& alter) const {
@@ -239,6 +246,41 @@ class GrantPlanner {
 
   PrivilegeGrant OnMetadataSchema(std::string_view name) const {
     return {{std::string(scope_.database_name), std::string(name)}, StrCat("schema ", name)};
+  }
+
+  // The name of a metadata schema may also be that of a schema in the scope's lake.
+  absl::Status ChooseGrantedSchema(std::string_view name, std::vector<ListedGrant>* targets,
+                                   std::vector<std::string>* warnings) const {
+    const absl::StatusOr<ListedGrant> inner = OnLiveObject(NameOfSchema(name));
+    if (!inner.ok() || name == scope_.lake.schema) {
+      targets->push_back({OnMetadataSchema(name)});
+      if (inner.ok()) warnings->push_back(StrCat(Ambiguity(name), "; the grant is on the former"));
+    } else if (scope_.is_lake_first_on_path) {
+      targets->push_back(*inner);
+      warnings->push_back(StrCat(Ambiguity(name), "; the grant is on the latter"));
+    } else {
+      return MakeError(kAmbiguousName, Ambiguity(name),
+                       "Set search_path to the metadata schema of the lake that you mean.");
+    }
+    return absl::OkStatus();
+  }
+
+  // Both, because either may have had the name alone at the time of the grant.
+  absl::Status ListRevokedSchemas(std::string_view name, std::vector<ListedGrant>* targets,
+                                  std::vector<std::string>* warnings) const {
+    targets->push_back({OnMetadataSchema(name)});
+    if (name == scope_.lake.schema) return absl::OkStatus();  // which covers the other
+    ListedName inner = NameOfSchema(name);
+    VARVE_RETURN_IF_ERROR(FindBearers(scope_, {&inner, 1}));
+    if (inner.bearers.named.empty()) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(targets->emplace_back(), OnBearers(std::move(inner)));
+    warnings->push_back(StrCat(Ambiguity(name), "; the revocation applies to both"));
+    return absl::OkStatus();
+  }
+
+  std::string Ambiguity(std::string_view name) const {
+    return StrCat("\"", name, "\" names both a metadata schema and a schema of the lake in \"",
+                  scope_.lake.schema, "\"");
   }
 
   // The second path is that of a nested schema.

@@ -195,6 +195,44 @@ class MetadataSchemaTest(unittest.TestCase):
         self.server.varve("restore", "main.t", "--to=2")
         self.assertTrue(is_listed())
 
+    def test_a_name_of_a_metadata_schema_and_of_another_lakes_schema(self):
+        self.start("public")
+        self.attach("public").sql("CREATE SCHEMA sales; CREATE TABLE sales.t AS FROM range(3)")
+        self.server.set_role("admin")
+        admin = self.enterContext(contextlib.closing(psycopg2.connect(self.server.conninfo())))
+        admin.autocommit = True
+
+        def change(statement, path="DEFAULT"):
+            admin.notices.clear()
+            admin.cursor().execute(f"SET search_path = {path}; {statement.format('SELECT ON ALL TABLES IN SCHEMA')}")
+            return "".join(admin.notices)
+
+        def visible():
+            with contextlib.closing(psycopg2.connect(self.server.conninfo(), user="ana", password="a")) as ana:
+                ana.autocommit = True
+                seen = []
+                for schema in "public", "sales":
+                    with contextlib.suppress(psycopg2.errors.UndefinedTable), ana.cursor() as cursor:
+                        cursor.execute(f"SELECT table_name FROM {schema}.ducklake_table")
+                        seen += [schema] * cursor.rowcount
+                return seen
+
+        change("CREATE USER ana PASSWORD 'a'; GRANT CONNECT ON DATABASE lake TO ana; GRANT {} sales TO ana")
+        self.attach("sales").sql("CREATE TABLE secret AS FROM range(3)")
+        self.assertEqual(visible(), ["public"])
+        self.assertIn("applies to both", change("REVOKE {} sales FROM ana"))
+        self.assertEqual(visible(), [])
+        self.assertRaisesRegex(psycopg2.Error, "names both", change, "GRANT {} sales TO ana")
+        for path in "public", "sales":
+            change("GRANT {} sales TO ana", path)
+            self.assertEqual(visible(), [path])
+            listed = self.server.sql("SELECT metadata_schema FROM varve.user_list() WHERE role LIKE 'select%'")
+            self.assertEqual(listed, [(path,)])
+            change("REVOKE {} sales FROM ana", "public")
+            self.assertEqual(visible(), [])
+        self.attach("public").sql("CREATE SCHEMA public")
+        self.assertIn("the grant is on the former", change("GRANT {} public TO ana"))
+
     def test_a_backups_hold_prevents_the_drop_of_its_schema(self):
         self.start("ducklake")
         create = ("checkpoint", "create", self.server.folder / "backup", "--hold=1h")
