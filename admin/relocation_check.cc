@@ -8,6 +8,8 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/upkeep/file_paths.h"
+#include "catalog/upkeep/path_aliases.h"
+#include "lake/files/lake_storage.h"
 #include "objects/file_probe.h"
 #include "objects/missing_bucket.h"
 
@@ -103,6 +105,24 @@ absl::StatusOr<std::vector<std::string>> CheckRelocationTarget(const ReadView& v
   }
   return std::vector{StrCat("as this machine sees ", relocation.to, ", ", finding,
                             missing.front().path, "; if the path is wrong, relocate again")};
+}
+
+absl::StatusOr<std::optional<std::string>> CheckFilesLeftOutside(const ReadView& view) {
+  VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, TableDirectories::Load(view.state()));
+  PathAliases aliases(directories.data_path());
+  std::optional<std::string> warning;
+  size_t probes = 0;
+  const auto visit = [&](const RowReader& /*row*/, std::string_view path) {
+    if (warning.has_value() || path.starts_with(directories.data_path())) return absl::OkStatus();
+    if (!IsAbsolutePath(path) ||
+        (++probes <= kMostRelocationProbes && aliases.IsLostOutside(path))) {
+      warning = StrCat("the path ", path,
+                       " is not relocated; if that file has moved, link to it from there");
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(ForEachFileRow(view, directories, visit));
+  return warning;
 }
 
 }  // namespace varve::admin

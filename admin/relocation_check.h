@@ -7,6 +7,7 @@
 // Thread-safety: a free function; any thread.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,5 +21,8 @@ namespace varve::admin {
 // warnings. FailedPrecondition: the target is wrong.
 absl::StatusOr<std::vector<std::string>> CheckRelocationTarget(const ReadView& view,
                                                                const Relocation& relocation);
+
+// For the lake after the relocation: a warning if a file outside its data path is missing.
+absl::StatusOr<std::optional<std::string>> CheckFilesLeftOutside(const ReadView& view);
 
 }  // namespace varve::admin

@@ -102,6 +102,13 @@ bool PathAliases::IsUncertain(std::string_view path) const {
   return scheme == std::string_view::npos || !data_path_.starts_with(path.substr(0, scheme + 1));
 }
 
+bool PathAliases::IsLostOutside(std::string_view path) {
+  const std::string_view local = WithoutFileScheme(path);
+  if (!local.starts_with('/') || AsListed(path).starts_with(data_path_)) return false;
+  std::error_code ignored;
+  return !std::filesystem::exists(local, ignored);
+}
+
 bool MayLieIn(std::string_view path, std::string_view folder) {
   const Location inner = LocationOf(path);
   const Location outer = LocationOf(folder);

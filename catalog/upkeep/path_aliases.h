@@ -28,6 +28,9 @@ class PathAliases {
   // Whether it may be any file of its name: it is relative to a client's directory, or has another
   // scheme than the data path, as s3a:// for s3://.
   bool IsUncertain(std::string_view path) const;
+  // Whether it is a local path outside the data path that leads to no file. That file may have been
+  // moved, or have been added through a link that is gone.
+  bool IsLostOutside(std::string_view path);
 
  private:
   const std::string& Resolved(std::string_view folder);

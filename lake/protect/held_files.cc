@@ -64,7 +64,7 @@ absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirecto
                          FindRetained(*view.state(), /*held=*/{}, absl::InfiniteFuture()));
   PathAliases aliases(directories.data_path());
   return ForEachFileRow(view, directories, [&](const RowReader& row, std::string_view path) {
-    if (IsRelativeToClient(path, directories) ||
+    if (IsRelativeToClient(path, directories) || aliases.IsLostOutside(path) ||
         aliases.Respell(path).value_or("").starts_with(directories.data_path()) ||
         retained.IsReclaimable(row.begin(), row.end()) ||
         left->IsReclaimable(row.begin(), row.end())) {
@@ -87,8 +87,8 @@ absl::Status AddLaterFiles(const ReadView& base, const ReadView& latest,
   return absl::OkStatus();
 }
 
-// As a listing of the data path spells them. A path that is relative to a client's directory stands
-// for all stored files of its name.
+// As a listing of the data path spells them. A path that is relative to a client's directory, or
+// that leads nowhere, stands for all stored files of its name.
 absl::StatusOr<std::vector<ScheduledPath>> AsScheduled(const std::set<std::string>& paths,
                                                        const ReadView& view,
                                                        const TableDirectories& directories) {
@@ -96,14 +96,20 @@ absl::StatusOr<std::vector<ScheduledPath>> AsScheduled(const std::set<std::strin
   std::vector<ScheduledPath> scheduled;
   scheduled.reserve(paths.size());
   std::set<std::string_view> uncertain;
+  bool has_relative = false;
   for (const std::string& path : paths) {
     scheduled.push_back(directories.ToScheduled(aliases.AsListed(path)));
-    if (IsRelativeToClient(path, directories)) uncertain.insert(FileNameOf(path));
+    const bool is_relative = IsRelativeToClient(path, directories);
+    if (is_relative || aliases.IsLostOutside(path)) uncertain.insert(FileNameOf(path));
+    has_relative = has_relative || is_relative;
   }
   if (uncertain.empty()) return scheduled;
-  VARVE_ASSIGN_OR_RETURN(const std::vector<ScheduledPath> stored,
-                         AllStoredPaths(view, "a file was added by a relative path"));
-  std::ranges::copy_if(stored, std::back_inserter(scheduled), [&](const ScheduledPath& file) {
+  const absl::StatusOr<std::vector<ScheduledPath>> stored =
+      AllStoredPaths(view, "a file was added by a relative path");
+  // A server that cannot see the data path cannot tell that a file is missing either.
+  if (!stored.ok() && !has_relative) return scheduled;
+  VARVE_RETURN_IF_ERROR(stored.status());
+  std::ranges::copy_if(*stored, std::back_inserter(scheduled), [&](const ScheduledPath& file) {
     return uncertain.contains(FileNameOf(file.path));
   });
   return scheduled;
@@ -144,8 +150,9 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction
 
   VARVE_ASSIGN_OR_RETURN(const TableDirectories of_ref,
                          TableDirectories::Load(rows.base().state()));
+  PathAliases aliases(of_ref.data_path());
   const auto is_recognized = [&](const RowReader& row, const std::string& path) {
-    return row.end() == kNoEnd && !IsRelativeToClient(path, of_ref);
+    return row.end() == kNoEnd && !IsRelativeToClient(path, of_ref) && !aliases.IsLostOutside(path);
   };
   for (const RelationId relation : kFileRelations) {
     VARVE_RETURN_IF_ERROR(ForEachFileRow(rows, rows.directory()->FindById(relation), of_ref, {},

@@ -89,7 +89,7 @@ def test_so_does_a_moved_one_that_writes_into_its_successor(tmp_path):
 
 def delete_orphans(lake):
     query = "SELECT count(*) FROM ducklake_delete_orphaned_files('lake', cleanup_all => true)"
-    return lake.duckdb().sql(query).fetchone()[0]
+    return lake.duckdb().sql(query).fetchall()[0][0]
 
 
 @pytest.mark.parametrize("skip_check", [False, True])
@@ -118,6 +118,21 @@ def test_a_relocation_spares_files_whose_names_tell_no_time(lake, tmp_path, name
         delete_orphans(lake)
     lake.run("adopt")
     assert (delete_orphans(lake), total(lake)) == (1, 9900)
+
+
+@pytest.mark.filterwarnings("ignore:files that were not looked for")
+@pytest.mark.parametrize("on_branch", [False, True])
+def test_a_file_that_was_added_through_a_link_which_is_gone_is_no_orphan(lake, tmp_path, on_branch):
+    (tmp_path / "link").symlink_to("data")
+    added = tmp_path / "link/added.parquet"
+    lake.duckdb().sql(f"COPY t TO '{added}'; CALL ducklake_add_data_files('lake', 't', '{added}')")
+    shutil.move(tmp_path / "data", tmp_path / "new")
+    with pytest.warns(UserWarning, match="added.parquet is not relocated"):
+        lake.run("relocate", tmp_path / "new")
+    lake.run("adopt")
+    assert delete_orphans(lake.branch("b") if on_branch else lake) == 0
+    (tmp_path / "data").symlink_to("new")
+    assert total(lake) == 9900
 
 
 @pytest.mark.parametrize("is_copied", [True, False])
