@@ -50,6 +50,13 @@ class ProtocolTest(IcebergTest):
             for encoded in quote(name, safe=""), quote_plus(name):
                 self.assertEqual(self.ask(f"/main/tables/{encoded}").status, 200, encoded)
 
+    def test_a_plus_is_no_space_for_pyiceberg(self):
+        self.client.create_table("a b")
+        headers = basic("admin") | {"User-Agent": "PyIceberg/0.10.0"}
+        self.assertEqual(self.ask("/main/tables/a+b", headers=headers).status, 404)
+        self.client.create_table("a+b")
+        self.assertEqual(self.ask("/main/tables/a+b", headers=headers).status, 200)
+
     def test_the_last_ten_changes_are_offered(self):
         changes = [self.do("insert", 2) for _ in range(12)]
         self.client.create_table("other")
