@@ -9,10 +9,10 @@ ROOT = Path(__file__).resolve().parents[2]
 NOBODY = 65534
 
 
-def debian_mirror():
+def debian_mirror(label="Debian"):
     """The mirror that this machine's apt uses."""
-    listed = subprocess.run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Origin: Debian", "Label: Debian"],
-                            check=True, stdout=subprocess.PIPE, text=True).stdout.split()
+    query = ["apt-get", "indextargets", "--format", "$(REPO_URI)", "Origin: Debian", f"Label: {label}"]
+    listed = subprocess.run(query, check=True, stdout=subprocess.PIPE, text=True).stdout.split()
     assert listed, "apt knows no Debian mirror: run these tests on Debian, after 'apt-get update'"
     return listed[0]
 
@@ -30,6 +30,8 @@ class BareSystem:
             done = subprocess.run(["unshare", "--mount", "debootstrap", *options, release, unfinished, debian_mirror()],
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
             assert done.returncode == 0, done.stdout
+            with open(unfinished / "etc/apt/sources.list", "a") as sources:  # as in any installed system
+                print(f"deb {debian_mirror('Debian-Security')} {release}-security main", file=sources)
             unfinished.rename(self.path)
 
     def outside(self, path):
