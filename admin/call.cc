@@ -188,10 +188,11 @@ absl::Status Authorize(const Caller& caller, const Call& call) {
 }
 
 absl::Status Authorize(const Caller& caller, const std::vector<UserEdit>& edits) {
-  const bool is_own_password = std::ranges::all_of(edits, [&](const UserEdit& edit) {
-    return edit.action == kSetPasswordAction && edit.name == caller.user;
+  const bool needs_no_right = std::ranges::all_of(edits, [&](const UserEdit& edit) {
+    return edit.action == kEndGrantsAction ||
+           (edit.action == kSetPasswordAction && edit.name == caller.user);
   });
-  return is_own_password ? absl::OkStatus() : Authorize(caller, Role::kAdmin, Target::kUsers);
+  return needs_no_right ? absl::OkStatus() : Authorize(caller, Role::kAdmin, Target::kUsers);
 }
 
 std::optional<std::string> Context::IdOf(std::string_view ref) const {

@@ -133,6 +133,32 @@ UserEdit PublicGrantEdit(std::string detail, std::function<absl::Status(User*)> 
           }};
 }
 
+std::vector<UserEdit> DroppedSchemaEdits(const Users& users, std::string_view database,
+                                         const std::string& schema) {
+  assert(!schema.empty());
+  const auto is_on_schema = [database = std::string(database), schema](const auto& held) {
+    const PrivilegeTarget& target = held.target;
+    return target.metadata_schema == schema && !target.object.has_value() &&
+           GrantCovers(database, target.database);
+  };
+  const auto remove = [is_on_schema](User* user) {
+    std::erase_if(user->privileges, is_on_schema);
+    std::erase_if(user->later_tables, is_on_schema);
+    return absl::OkStatus();
+  };
+  const std::string detail = StrCat("on the dropped schema ", schema);
+  std::vector<UserEdit> edits;
+  for (const auto& [name, user] : users) {
+    if (std::ranges::any_of(user.privileges, is_on_schema) ||
+        std::ranges::any_of(user.later_tables, is_on_schema)) {
+      edits.push_back(name == kPublicGrantee ? PublicGrantEdit(detail, remove)
+                                             : GrantEdit(name, detail, remove));
+      edits.back().action = kEndGrantsAction;
+    }
+  }
+  return edits;
+}
+
 UserEdit MovePrivilegesEdit(const std::string& name, const PrivilegeGrant& grant,
                             const LakeObject& to) {
   return {"grant", name, grant.ToText(), [name, from = grant.target, to](Users* users) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "admin/users.h"
 
@@ -34,6 +35,10 @@ UserEdit PublicGrantEdit(std::string detail, std::function<absl::Status(User*)> 
 // Moves what a user, or PUBLIC, holds on the target to another object.
 UserEdit MovePrivilegesEdit(const std::string& name, const PrivilegeGrant& grant,
                             const LakeObject& to);
+// Remove what the users hold on a metadata schema as a whole, also on the refs of the database.
+// Privileges on objects go by their UUIDs, and stay.
+std::vector<UserEdit> DroppedSchemaEdits(const Users& users, std::string_view database,
+                                         const std::string& schema);
 // Replaces the role on a lake (empty: on all lakes); no role takes it away.
 UserEdit RoleEdit(const std::string& name, const std::string& lake, std::optional<Role> role);
 // Fails with InvalidArgument if a group would contain itself.

@@ -80,6 +80,7 @@ struct UserEdit {
   std::function<absl::Status(Users*)> apply;
 };
 inline constexpr char kSetPasswordAction[] = "set password";
+inline constexpr char kEndGrantsAction[] = "end grants";  // of a dropped schema; needs no right
 
 // Whether the author of a change depends on an admin user. The owner of the files does not.
 enum class Lockout : uint8_t { kPossible, kImpossible };

@@ -162,6 +162,8 @@ struct SessionState {
   absl::Status CheckOwnership(const PgQuery__Node& statement) const;
   absl::StatusOr<std::string> RunUserStatement(const PgQuery__Node& statement,
                                                std::string_view text);
+  // After a definition: a later lake must not inherit the privileges on a whole metadata schema.
+  absl::Status EndGrantsOfDroppedSchemas(const PgQuery__Node& statement) const;
   absl::Status CommitWithUserEdits();
 
   // --- CREATE DATABASE, DROP DATABASE (session_databases.cc) ---

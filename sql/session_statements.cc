@@ -143,6 +143,7 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
                             " are not supported in this form"));
   }
   VARVE_ASSIGN_OR_RETURN(std::string tag, RunDefinition(node, DefinitionOf(*scope)));
+  VARVE_RETURN_IF_ERROR(state_.EndGrantsOfDroppedSchemas(node));
   return RunNothing(std::move(tag), EndOf(is_last));
 }
 

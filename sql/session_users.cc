@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/user_edits.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/actor.h"
@@ -12,6 +13,7 @@
 #include "sql/session_state.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/chosen_lake.h"
+#include "sql/transaction/dump_session.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -57,11 +59,14 @@ std::vector<std::string> ListGrants(const Users& users) {
       all.push_back(StrCat(name, " has ", grant.ToText()));
     for (const PrivilegeGrant& grant : user.withheld)
       all.push_back(StrCat(name, " lacks ", grant.ToText()));
+    for (const LaterTables& tables : user.later_tables)
+      all.push_back(StrCat(name, " gets ", tables.ToText()));
   }
   return all;
 }
 
-// A grant may name a lake that does not exist yet, so a misspelled name is not an error.
+// As in PostgreSQL, it is no error if there is no such grant. But the user may have meant another
+// lake.
 absl::Status StageRevocation(const UserPlan& plan, const admin::Context& context,
                              const SessionState& state) {
   VARVE_ASSIGN_OR_RETURN(const Users before, PendingUsers(state, context));
@@ -191,26 +196,43 @@ absl::StatusOr<std::string> SessionState::RunUserStatement(const PgQuery__Node& 
   // Before names are looked up, which would tell what exists.
   VARVE_RETURN_IF_ERROR(
       admin::Authorize(context.caller, varve::Role::kAdmin, admin::Target::kUsers));
-  // A grant on a database or a metadata schema needs no choice, and one on an object finds none
-  // then.
+  // A grant on a database or a metadata schema needs no choice.
   const std::string search_path(settings.Get("search_path").value_or(""));
-  const LakeRef lake =
-      ChooseLake(*names.database, {.search_path = search_path, .user = options.user})
-          .value_or(names.database->DefaultLake());
+  const absl::StatusOr<LakeRef> chosen =
+      ChooseLake(*names.database, {.search_path = search_path, .user = options.user});
+  const LakeRef lake = chosen.value_or(names.database->DefaultLake());
   const std::vector<std::string> path = SchemasOnSearchPath(*names.database, search_path);
   VARVE_ASSIGN_OR_RETURN(const Users users, PendingUsers(*this, context));
   const absl::StatusOr<UserPlan> plan =
       PlanGrant(statement, {*names.database, context.database, *lake, users, transaction.get(),
-                            !path.empty() && path.front() == lake->schema});
-  const bool revokes_on_database =
-      is_grant && !statement.grant_stmt->is_grant &&
-      statement.grant_stmt->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE;
-  const auto stage = revokes_on_database ? StageRevocation : StagePlan;
+                            !path.empty() && path.front() == lake->schema, chosen.status()});
+  const PgQuery__GrantStmt& grant =
+      is_grant ? *statement.grant_stmt : *statement.alter_default_privileges_stmt->action;
+  const auto stage = grant.is_grant ? StagePlan : StageRevocation;
   const absl::Status staged = plan.ok() ? stage(*plan, context, *this) : plan.status();
   VARVE_RETURN_IF_ERROR(RefuseIfThereAreUsers(staged, *this));
-  return std::string(!is_grant                        ? "ALTER DEFAULT PRIVILEGES"
-                     : statement.grant_stmt->is_grant ? "GRANT"
-                                                      : "REVOKE");
+  return std::string(!is_grant ? "ALTER DEFAULT PRIVILEGES" : grant.is_grant ? "GRANT" : "REVOKE");
+}
+
+absl::Status SessionState::EndGrantsOfDroppedSchemas(const PgQuery__Node& statement) const {
+  if (statement.node_case != PG_QUERY__NODE__NODE_DROP_STMT ||
+      statement.drop_stmt->remove_type != PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA ||
+      IsDumpSession(settings)) {  // a dump brings the schema back, but has no grants
+    return absl::OkStatus();
+  }
+  VARVE_ASSIGN_OR_RETURN(const admin::Context context, AdminContext());
+  VARVE_ASSIGN_OR_RETURN(Users users, PendingUsers(*this, context));
+  // In PostgreSQL, this user would own the schema that it creates next.
+  if (const auto caller = users.find(options.user); caller != users.end()) {
+    for (const User* own : WithGroups(users, caller->second)) users.erase(std::string(own->name));
+  }
+  for (const auto& [schema, lake] : transaction->lakes()) {
+    if (!lake->is_dropped) continue;
+    for (UserEdit& edit : DroppedSchemaEdits(users, context.database, schema)) {
+      transaction->AddUserEdit(std::move(edit));
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status SessionState::CommitWithUserEdits() {

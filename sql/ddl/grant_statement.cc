@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "lake/access/object_rights.h"
 #include "refs/ref_name.h"
+#include "sql/ddl/granted_schema.h"
 #include "sql/ddl/public_grants.h"
 #include "sql/ddl/revoked_objects.h"
 #include "sql/syntax/nodes.h"
@@ -21,7 +22,6 @@ namespace varve::sql {
 namespace {
 
 constexpr std::string_view kInvalidGrantOperation = "0LP01";
-constexpr std::string_view kAmbiguousName = "42P09";
 constexpr char kAppliesToExisting[] = "default privileges also apply to the existing tables";
 
 absl::Status UnsupportedGrant(std::string_view what, std::string_view hint) {
@@ -137,23 +137,24 @@ class GrantPlanner {
         targets.push_back({std::move(target)});
       } else if (object->node_case == PG_QUERY__NODE__NODE_RANGE_VAR) {
         names.push_back(NameOfTable(*object->range_var));
-      } else if (scope_.database.FindLake(StringOf(object)) != nullptr) {
-        VARVE_RETURN_IF_ERROR(grant.is_grant
-                                  ? ChooseGrantedSchema(StringOf(object), &targets, &warnings)
-                                  : ListRevokedSchemas(StringOf(object), &targets, &warnings));
       } else {
-        names.push_back(NameOfSchema(StringOf(object)));
+        const std::string_view schema = StringOf(object);
+        VARVE_ASSIGN_OR_RETURN(const bool is_whole_lake,
+                               NamesMetadataSchema(scope_, schema, grant.is_grant, &warnings));
+        if (is_whole_lake) {
+          targets.push_back({OnMetadataSchema(schema)});
+        } else {
+          names.push_back(NameOfSchema(schema));
+        }
       }
     }
+    if (!names.empty()) VARVE_RETURN_IF_ERROR(scope_.lake_choice);
     if (!grant.is_grant) VARVE_RETURN_IF_ERROR(FindBearers(scope_, names));
     for (ListedName& name : names) {
       VARVE_ASSIGN_OR_RETURN(targets.emplace_back(),
                              grant.is_grant ? OnLiveObject(name) : OnBearers(std::move(name)));
     }
-    VARVE_ASSIGN_OR_RETURN(UserPlan plan,
-                           Plan(grant, privileges, std::move(targets), /*is_default=*/false));
-    plan.warnings.insert(plan.warnings.end(), warnings.begin(), warnings.end());
-    return plan;
+    return Plan(grant, privileges, std::move(targets), /*is_default=*/false, std::move(warnings));
   }
 
   absl::StatusOr<UserPlan> Defaults(const PgQuery__AlterDefaultPrivilegesStmt& alter) const {
@@ -173,18 +174,25 @@ class GrantPlanner {
         schemas.push_back(StringOf(name));
       }
     }
-    if (schemas.empty()) schemas.push_back(scope_.lake.schema);
     std::vector<ListedGrant> targets;
+    if (schemas.empty()) {
+      VARVE_RETURN_IF_ERROR(scope_.lake_choice);
+      targets.push_back({OnMetadataSchema(scope_.lake.schema)});
+    }
+    std::vector<std::string> warnings;
     for (const std::string_view schema : schemas) {
-      if (scope_.database.FindLake(schema) == nullptr) {
+      VARVE_ASSIGN_OR_RETURN(
+          const bool is_whole_lake,
+          NamesMetadataSchema(scope_, schema, alter.action->is_grant, &warnings));
+      if (!is_whole_lake) {
         VARVE_RETURN_IF_ERROR(OnLiveObject(NameOfSchema(schema)).status());
         return UnsupportedGrant("ALTER DEFAULT PRIVILEGES in a schema of the lake",
                                 "GRANT ... ON ALL TABLES IN SCHEMA also covers future tables.");
       }
       targets.push_back({OnMetadataSchema(schema)});
     }
-    VARVE_ASSIGN_OR_RETURN(
-        UserPlan plan, Plan(*alter.action, privileges, std::move(targets), /*is_default=*/true));
+    VARVE_ASSIGN_OR_RETURN(UserPlan plan, Plan(*alter.action, privileges, std::move(targets),
+                                               /*is_default=*/true, std::move(warnings)));
     const auto is_for_public = [](const UserEdit& edit) { return edit.name == kPublicGrantee; };
     if (snapshot_ > 0 && !std::ranges::all_of(plan.edits, is_for_public)) {
       plan.warnings.emplace_back(kAppliesToExisting);
@@ -248,49 +256,6 @@ class GrantPlanner {
     return {{std::string(scope_.database_name), std::string(name)}, StrCat("schema ", name)};
   }
 
-  // The name of a metadata schema may also be that of a schema in the scope's lake.
-  absl::Status ChooseGrantedSchema(std::string_view name, std::vector<ListedGrant>* targets,
-                                   std::vector<std::string>* warnings) const {
-    const absl::StatusOr<ListedGrant> inner = OnLiveObject(NameOfSchema(name));
-    if (!inner.ok() || name == scope_.lake.schema) {
-      targets->push_back({OnMetadataSchema(name)});
-      if (inner.ok()) warnings->push_back(StrCat(Ambiguity(name), "; the grant is on the former"));
-    } else if (scope_.is_lake_first_on_path) {
-      targets->push_back(*inner);
-      warnings->push_back(StrCat(Ambiguity(name), "; the grant is on the latter"));
-    } else {
-      return MakeError(kAmbiguousName, Ambiguity(name),
-                       "Set search_path to the metadata schema of the lake that you mean.");
-    }
-    return absl::OkStatus();
-  }
-
-  // Both, because either may have had the name alone at the time of the grant.
-  absl::Status ListRevokedSchemas(std::string_view name, std::vector<ListedGrant>* targets,
-                                  std::vector<std::string>* warnings) const {
-    targets->push_back({OnMetadataSchema(name)});
-    if (name == scope_.lake.schema) return absl::OkStatus();  // which covers the other
-    ListedName inner = NameOfSchema(name);
-    VARVE_RETURN_IF_ERROR(FindBearers(scope_, {&inner, 1}));
-    if (inner.bearers.named.empty()) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(targets->emplace_back(), OnBearers(std::move(inner)));
-    warnings->push_back(StrCat(Ambiguity(name), "; the revocation applies to both"));
-    return absl::OkStatus();
-  }
-
-  std::string Ambiguity(std::string_view name) const {
-    return StrCat("\"", name, "\" names both a metadata schema and a schema of the lake in \"",
-                  scope_.lake.schema, "\"");
-  }
-
-  // The second path is that of a nested schema.
-  static ListedName NameOfSchema(std::string_view name) {
-    return {.kind = kSchema,
-            .last_part = std::string(name),
-            .paths = {PathText(Within({}, name)), std::string(name)},
-            .label = StrCat("schema ", name)};
-  }
-
   static ListedName NameOfTable(const PgQuery__RangeVar& name) {
     NamePath path;
     if (!TextOf(name.catalogname).empty()) path.emplace_back(TextOf(name.catalogname));
@@ -334,12 +299,14 @@ class GrantPlanner {
   }
 
   absl::StatusOr<UserPlan> Plan(const PgQuery__GrantStmt& grant, Privileges privileges,
-                                std::vector<ListedGrant> targets, bool is_default) const {
+                                std::vector<ListedGrant> targets, bool is_default,
+                                std::vector<std::string> warnings) const {
     if (grant.grant_option || grant.grantor != nullptr) {
       return UnsupportedGrant("GRANT OPTION or GRANTED BY", "Only admins grant privileges.");
     }
     const bool is_grant = grant.is_grant != 0;
     UserPlan plan;
+    plan.warnings = std::move(warnings);
     for (const PgQuery__Node* node : ListOf(grant.n_grantees, grant.grantees)) {
       const PgQuery__RoleSpec& grantee = *node->role_spec;
       const bool is_public = grantee.roletype == PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC;

@@ -19,11 +19,12 @@ struct GrantScope {
   const Lake& lake;                // whose schemas and tables are meant
   const Users& users;              // as the transaction would leave them
   SessionTransaction* transaction;
-  bool is_lake_first_on_path = false;  // of search_path
+  bool is_lake_first_on_path = false;           // of search_path
+  absl::Status lake_choice = absl::OkStatus();  // not OK: `lake` is merely the default one
 };
 
-// Requires: a GrantStmt or an AlterDefaultPrivilegesStmt. Errors: 0A000, 0LP01, 3F000, 42P01,
-// 42P09.
+// Requires: a GrantStmt or an AlterDefaultPrivilegesStmt. Errors: 0A000, 0LP01, 22023, 3F000,
+// 42P01, 42P09.
 absl::StatusOr<UserPlan> PlanGrant(const PgQuery__Node& statement, const GrantScope& scope);
 
 }  // namespace varve::sql

@@ -195,43 +195,71 @@ class MetadataSchemaTest(unittest.TestCase):
         self.server.varve("restore", "main.t", "--to=2")
         self.assertTrue(is_listed())
 
-    def test_a_name_of_a_metadata_schema_and_of_another_lakes_schema(self):
-        self.start("public")
-        self.attach("public").sql("CREATE SCHEMA sales; CREATE TABLE sales.t AS FROM range(3)")
+    def start_with_ana(self, *schemas):
+        self.start(*schemas)
         self.server.set_role("admin")
-        admin = self.enterContext(contextlib.closing(psycopg2.connect(self.server.conninfo())))
-        admin.autocommit = True
+        self.server.sql("CREATE USER ana PASSWORD 'a'; GRANT CONNECT ON DATABASE lake TO ana")
 
-        def change(statement, path="DEFAULT"):
-            admin.notices.clear()
-            admin.cursor().execute(f"SET search_path = {path}; {statement.format('SELECT ON ALL TABLES IN SCHEMA')}")
-            return "".join(admin.notices)
+    def change(self, statement, path="DEFAULT", **login):
+        """Returns the warnings."""
+        with contextlib.closing(psycopg2.connect(self.server.conninfo(), **login)) as connection:
+            connection.autocommit = True
+            connection.cursor().execute(
+                f"SET search_path = {path}; {statement.format('SELECT ON ALL TABLES IN SCHEMA')}")
+            return "".join(connection.notices)
 
-        def visible():
-            with contextlib.closing(psycopg2.connect(self.server.conninfo(), user="ana", password="a")) as ana:
-                ana.autocommit = True
-                seen = []
-                for schema in "public", "sales":
-                    with contextlib.suppress(psycopg2.errors.UndefinedTable), ana.cursor() as cursor:
-                        cursor.execute(f"SELECT table_name FROM {schema}.ducklake_table")
-                        seen += [schema] * cursor.rowcount
-                return seen
+    def lakes_of_ana(self):
+        """Those in which she sees a table."""
+        with contextlib.closing(psycopg2.connect(self.server.conninfo(), user="ana", password="a")) as ana:
+            ana.autocommit = True
+            seen = []
+            for schema in "public", "dw", "sales":
+                with contextlib.suppress(psycopg2.errors.UndefinedTable), ana.cursor() as cursor:
+                    cursor.execute(f"SELECT table_name FROM {schema}.ducklake_table")
+                    seen += [schema] if cursor.rowcount else []
+            return seen
 
-        change("CREATE USER ana PASSWORD 'a'; GRANT CONNECT ON DATABASE lake TO ana; GRANT {} sales TO ana")
-        self.attach("sales").sql("CREATE TABLE secret AS FROM range(3)")
-        self.assertEqual(visible(), ["public"])
-        self.assertIn("applies to both", change("REVOKE {} sales FROM ana"))
-        self.assertEqual(visible(), [])
-        self.assertRaisesRegex(psycopg2.Error, "names both", change, "GRANT {} sales TO ana")
-        for path in "public", "sales":
-            change("GRANT {} sales TO ana", path)
-            self.assertEqual(visible(), [path])
+    def test_a_name_of_a_metadata_schema_and_of_a_lakes_schema(self):
+        self.start_with_ana("dw", "sales")
+        self.ducks["dw"].sql("CREATE SCHEMA sales; CREATE TABLE sales.t AS FROM range(3)")
+        grant, revoke = "GRANT {} sales TO ana", "REVOKE {} sales FROM ana"
+        default = "ALTER DEFAULT PRIVILEGES IN SCHEMA sales GRANT SELECT ON TABLES TO ana"
+        for statement in grant, revoke, default:
+            for path in "DEFAULT", "state":
+                self.assertRaisesRegex(psycopg2.Error, "names both", self.change, statement, path)
+        self.assertRaisesRegex(psycopg2.Error, "not supported", self.change, default, "dw")
+        for path, other in ("dw", "sales"), ("sales", "dw"):
+            self.assertIn("names both", self.change(grant, path))
+            self.assertIn("nothing was revoked", self.change(revoke, other))
+            self.assertEqual(self.lakes_of_ana(), [path])
             listed = self.server.sql("SELECT metadata_schema FROM varve.user_list() WHERE role LIKE 'select%'")
             self.assertEqual(listed, [(path,)])
-            change("REVOKE {} sales FROM ana", "public")
-            self.assertEqual(visible(), [])
-        self.attach("public").sql("CREATE SCHEMA public")
-        self.assertIn("the grant is on the former", change("GRANT {} public TO ana"))
+            self.assertNotIn("nothing was revoked", self.change(revoke, path))
+            self.assertEqual(self.lakes_of_ana(), [])
+
+    def test_a_grant_on_an_object_needs_the_choice_of_a_lake(self):
+        self.start_with_ana("public", "dw")
+        self.assertRaisesRegex(psycopg2.Error, '"wd" does not exist', self.change, "GRANT SELECT ON t TO ana", "wd")
+        self.change("GRANT SELECT ON t TO ana", "dw")
+        self.assertIn("nothing was revoked", self.change("REVOKE SELECT ON t FROM ana"))
+        self.assertEqual(self.lakes_of_ana(), ["dw"])
+
+    def test_a_new_lake_does_not_inherit_the_grants_on_a_dropped_schema(self):
+        self.start_with_ana("dw", "sales")
+        self.change("GRANT {} dw, sales TO ana; CREATE USER bo PASSWORD 'b'; GRANT admin ON DATABASE lake TO bo")
+        self.change("BEGIN; DROP SCHEMA sales CASCADE; ROLLBACK")
+        self.assertEqual(self.lakes_of_ana(), ["dw", "sales"])
+        self.change("DROP SCHEMA sales CASCADE", user="bo", password="b")
+        self.attach("sales").sql("CREATE TABLE payroll AS FROM range(3)")
+        self.assertEqual(self.lakes_of_ana(), ["dw"])
+
+    def test_who_drops_a_schema_can_create_and_use_it_again(self):
+        self.start_with_ana("dw")
+        self.change("GRANT CREATE ON DATABASE lake TO ana; GRANT CREATE ON SCHEMA state TO ana;"
+                    "GRANT ALL ON ALL TABLES IN SCHEMA state TO ana")
+        for statement in "DROP SCHEMA state CASCADE", "CREATE SCHEMA state", "CREATE TABLE state.runs (n INT)":
+            self.change(statement, user="ana", password="a")
+        self.assertEqual(self.server.sql("SELECT count(*) FROM state.runs"), [(0,)])
 
     def test_a_backups_hold_prevents_the_drop_of_its_schema(self):
         self.start("ducklake")
