@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/file_url.h"
 #include "base/sql_lexer.h"
@@ -18,6 +19,13 @@
 
 namespace varve::sql {
 namespace {
+
+// The database of a ref has only the lakes with that ref.
+std::vector<LakeRef> OtherLakes(const Database& database, const Lake& lake) {
+  std::vector<LakeRef> lakes = (database.main() != nullptr ? *database.main() : database).lakes();
+  std::erase_if(lakes, [&](const LakeRef& one) { return one->schema == lake.schema; });
+  return lakes;
+}
 
 absl::StatusOr<bool> IsCopyWithFilesIn(const Catalog& catalog, std::string_view folder) {
   const auto state = catalog.LatestState();
@@ -51,8 +59,7 @@ absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
     return absl::OkStatus();
   }));
   if (data_path.empty()) return absl::OkStatus();
-  for (const LakeRef& other : database.lakes()) {
-    if (other->number == schema.number) continue;
+  for (const LakeRef& other : OtherLakes(database, schema)) {
     VARVE_ASSIGN_OR_RETURN(const bool is_copy, IsCopyWithFilesIn(*other->catalog, data_path));
     if (!is_copy) continue;
     return MakeError(
@@ -66,8 +73,8 @@ absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
 
 absl::Status CheckSharesNoDataPath(const Database& database, const Lake& lake) {
   VARVE_ASSIGN_OR_RETURN(const std::string own, DataFolderOf(*lake.catalog));
-  for (const LakeRef& other : database.lakes()) {
-    if (own.empty() || other->number == lake.number) continue;
+  if (own.empty()) return absl::OkStatus();
+  for (const LakeRef& other : OtherLakes(database, lake)) {
     VARVE_ASSIGN_OR_RETURN(const std::string folder, DataFolderOf(*other->catalog));
     if (folder.empty() || !FoldersOverlap(own, folder)) continue;
     return MakeError(

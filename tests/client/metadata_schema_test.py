@@ -27,6 +27,10 @@ class SharedDataPathTest(unittest.TestCase):
                 duck.sql(f"""ATTACH 'ducklake:postgres:{server.conninfo()}' AS {name} (METADATA_SCHEMA 'of_{name}',
                     DATA_PATH '{server.data_path()}/{path}'); CREATE TABLE {name}.t AS FROM range(50)""")
             for name in "ab":
+                server.varve("branch", "create", f"only_{name}", f"--metadata-schema=of_{name}")
+                duck.sql(f"""ATTACH 'ducklake:postgres:{server.conninfo(f"lake@only_{name}")}' AS branch_{name}
+                    (METADATA_SCHEMA 'of_{name}')""")
+            for name in "a", "b", "branch_a", "branch_b":
                 self.assertRaisesRegex(CommandError, "another lake of this database", duck.sql,
                                        f"CALL ducklake_delete_orphaned_files('{name}', cleanup_all => true)")
             self.assertEqual(len(server.files()), 2)
