@@ -119,7 +119,6 @@ absl::Status AddDefinitions(const ReadView& view, FactsByObject* facts) {
   }
   VARVE_ASSIGN_OR_RETURN(const auto tags, ListTags(view, ""));
   for (const TagListing& tag : tags) {
-    if (tag.value.empty()) continue;  // as a removed comment is
     (*facts)[GoldenName(tag.schema, tag.object)].push_back(
         StrCat(GoldenWord(tag.key), tag.column.empty() ? "" : " on " + GoldenWord(tag.column, "_."),
                " ", QuoteOnOneLine(tag.value)));

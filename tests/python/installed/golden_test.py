@@ -15,6 +15,7 @@ CHANGES = r"""INSERT INTO t VALUES (1); DELETE FROM t WHERE id < 30; DELETE FROM
     ALTER TABLE t RENAME s.a TO c; ALTER TABLE t ALTER id SET DEFAULT 5; ALTER TABLE t SET PARTITIONED BY (id);
     ALTER TABLE t SET PARTITIONED BY (bucket(4, id)); ALTER TABLE t SET SORTED BY (id);
     ALTER TABLE t SET SORTED BY (id DESC); COMMENT ON TABLE t IS E'a\n# b'; COMMENT ON TABLE t IS E'a\n# c';
+    COMMENT ON COLUMN t.id IS ''; COMMENT ON COLUMN t.id IS NULL;
     COMMENT ON COLUMN t.id IS 'a'; CREATE SCHEMA "# s"; CREATE VIEW v AS SELECT 1;
     CREATE OR REPLACE VIEW v (a) AS SELECT 1; CREATE MACRO m(a) AS a; CREATE OR REPLACE MACRO m(a := 1) AS a;
     CREATE OR REPLACE MACRO m(a := '1') AS a;
@@ -40,6 +41,13 @@ def test_an_added_field_has_the_text_of_a_declared_one(lake):
     declared = lake.golden()
     lake.duckdb().sql("CREATE OR REPLACE TABLE u (s STRUCT(a INT)); ALTER TABLE u ADD s.b INT")
     assert lake.golden() == declared
+
+
+def test_a_removed_comment_leaves_no_trace(lake):
+    before = lake.golden()
+    for comment in "'a'", "NULL":
+        lake.duckdb().sql(f"COMMENT ON TABLE t IS {comment}; COMMENT ON COLUMN t.id IS {comment}")
+    assert lake.golden() == before
 
 
 def test_every_change_shows(lake):
