@@ -121,15 +121,16 @@ absl::Status AddColumnsLike(const PgQuery__TableLikeClause& like, const Definiti
 ColumnSchema StoredColumn(const ResultColumn& column, bool not_null,
                           const DefinitionContext& context) {
   const std::string declaration = FormatType(column.type);
-  if (FindPgType(column.type.oid)->is_array()) {
+  ColumnSchema stored = {.name = column.name,
+                         .type = TypeFromDeclaration(declaration),
+                         .nullable = !not_null,
+                         .declared_type = declaration};
+  if (column.type.oid != kVarcharOid && PgTypeOf(stored).oid == kVarcharOid) {
     context.Tell(sqlstate::kFeatureNotSupported,
                  StrCat("column \"", column.name, "\" is a varchar; cast it to ", declaration,
-                        " to compare it or to use array operators"));
+                        " to compare it or to use its operators"));
   }
-  return {.name = column.name,
-          .type = TypeFromDeclaration(declaration),
-          .nullable = !not_null,
-          .declared_type = declaration};
+  return stored;
 }
 
 absl::Status KeepDefaultOf(const LakeTransactionRef& lake, std::string_view relation, size_t column,

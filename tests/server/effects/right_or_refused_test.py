@@ -38,6 +38,23 @@ class RightOrRefusedTest(ComparedTest):
         if self.peer.connection.server_version < 160000:
             self.agree(statement)
 
+    def test_a_column_has_its_type_or_a_notice_or_is_refused(self):
+        types = [name for name, in self.sql("SELECT format_type(oid, NULL) FROM pg_type"
+                                            " WHERE typtype = 'b' AND typelem = 0")]
+        accepted = 0
+        notices = self.sql.connection.notices
+        for declared in *types, "integer[]", "interval day", "interval day to second(1)", "numeric(50,2)":
+            with self.subTest(declared):
+                notices.clear()
+                if self.sql(f"CREATE TABLE typed (c {declared})") in ("42704", "0A000"):
+                    continue
+                accepted += 1
+                [(same,)] = self.sql(f"SELECT atttypid = '{declared}'::regtype FROM pg_attribute"
+                                     " WHERE attrelid = 'typed'::regclass AND attname = 'c'")
+                self.assertEqual(same, "f" if any("is a varchar" in notice for notice in notices) else "t")
+                self.sql("DROP TABLE typed")
+        self.assertGreater(accepted, 30)
+
     def select(self, expressions):
         """They are separated by line breaks or semicolons, unless they come as a list."""
         if isinstance(expressions, str):
