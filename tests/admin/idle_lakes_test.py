@@ -81,9 +81,13 @@ class ClosingTest(FleetTest):
     def test_a_branch_of_a_closed_lake_expires(self):
         self.lake_with_snapshots("sales")
         server = self.local()
-        self.must("branch", "create", "b", "--for=20s", f"{server.flag}/sales")
-        self.await_closed(server)
-        self.assertEqual(sample(server, "refs"), 1)
+        for seconds in 20, 90:  # on a busy machine, the first can expire before its lake is closed
+            self.must("branch", "create", "b", f"--for={seconds}s", f"{server.flag}/sales")
+            self.await_closed(server)
+            if sample(server, "refs") == 1:
+                break
+        else:
+            self.fail("the lake was not closed with its branch")
         wait(lambda: sample(server, "refs") == 0)
 
     def test_clients_that_come_and_go_lose_no_commit(self):
