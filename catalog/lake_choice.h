@@ -6,11 +6,15 @@
 
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
 
 namespace varve {
+
+// On this channel the server tells each new snapshot of the unnamed lake; the payload is its id.
+inline constexpr std::string_view kSnapshotChannel = "varve_snapshots";
 
 // Also one that is incomplete or under repair, unlike CheckHasLake.
 bool HoldsLake(const Catalog& catalog);

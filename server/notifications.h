@@ -12,6 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "catalog/lake_choice.h"
+
 namespace varve {
 
 struct Notification {
@@ -21,9 +23,6 @@ struct Notification {
   std::string database;           // in which it was sent
   std::string schema = "public";  // of the lake whose snapshot it announces
 };
-
-// On this channel the server tells each new snapshot; the payload is its number.
-inline constexpr std::string_view kSnapshotChannel = "varve_snapshots";
 
 class Listening {
  public:

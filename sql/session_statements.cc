@@ -16,6 +16,7 @@
 #include "sql/settings/clause_check.h"
 #include "sql/syntax/nodes.h"
 #include "sql/table_locks.h"
+#include "sql/transaction/chosen_lake.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -125,7 +126,12 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
     case PG_QUERY__NODE__NODE_FETCH_STMT:
     case PG_QUERY__NODE__NODE_CLOSE_PORTAL_STMT: return RunCursor(node, std::move(scope), is_last);
     // What these mean is the connection's business (server/notifications.h).
-    case PG_QUERY__NODE__NODE_LISTEN_STMT: return RunNothing("LISTEN", EndOf(is_last));
+    case PG_QUERY__NODE__NODE_LISTEN_STMT:
+      VARVE_RETURN_IF_ERROR(
+          CheckChannelTellsOfLake(*state_.names.database, TextOf(node.listen_stmt->conditionname),
+                                  {.search_path = state_.settings.Get("search_path").value_or(""),
+                                   .user = state_.options.user}));
+      return RunNothing("LISTEN", EndOf(is_last));
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT: return RunNothing("UNLISTEN", EndOf(is_last));
     case PG_QUERY__NODE__NODE_NOTIFY_STMT: return RunNothing("NOTIFY", EndOf(is_last));
     // See no_effect.h.

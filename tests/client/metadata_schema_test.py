@@ -241,6 +241,17 @@ class MetadataSchemaTest(unittest.TestCase):
             self.assertNotIn("nothing was revoked", self.change(revoke, path))
             self.assertEqual(self.lakes_of_ana(), [])
 
+    def test_nobody_listens_for_a_lake_that_is_not_announced(self):
+        self.start("dw", "sales")
+        listen = "LISTEN varve_snapshots"
+        self.assertRaisesRegex(psycopg2.Error, "dw.*sales", self.change, listen)
+        self.assertRaisesRegex(psycopg2.Error, "tells only", self.change, listen, "dw")
+        self.change("LISTEN other", "dw")
+        self.attach("public")
+        self.assertRaisesRegex(psycopg2.Error, "tells only", self.change, listen, "dw")
+        for path in "DEFAULT", "state":
+            self.change(listen, path)
+
     def test_a_grant_on_an_object_needs_the_choice_of_a_lake(self):
         self.start_with_ana("public", "dw")
         self.assertRaisesRegex(psycopg2.Error, '"wd" does not exist', self.change, "GRANT SELECT ON t TO ana", "wd")
