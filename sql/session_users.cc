@@ -65,8 +65,8 @@ std::vector<std::string> ListGrants(const Users& users) {
   return all;
 }
 
-// As in PostgreSQL, it is no error if there is no such grant. But the user may have meant another
-// lake.
+// A grant may name a lake that does not exist yet, so a misspelled name is not an error. It warns,
+// because the user may have meant another lake.
 absl::Status StageRevocation(const UserPlan& plan, const admin::Context& context,
                              const SessionState& state) {
   VARVE_ASSIGN_OR_RETURN(const Users before, PendingUsers(state, context));

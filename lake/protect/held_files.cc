@@ -50,8 +50,7 @@ absl::StatusOr<std::vector<QueuedFile>> ReadHeld(const RowTransaction& rows,
 }
 
 bool IsRelativeToClient(std::string_view path, const TableDirectories& directories) {
-  return directories.data_path().starts_with('/') && !path.starts_with('/') &&
-         path.find("://") == std::string_view::npos;
+  return directories.data_path().starts_with('/') && !IsAbsolutePath(path);
 }
 
 // DuckDB does not see these rows, or takes their files for orphans because of an alias.

@@ -44,8 +44,7 @@ constexpr std::string_view kMetricsEndpoint =
 
 constexpr int kLoadAttempts = 20;
 
-// Java clients write a space as '+'. PyIceberg never does, and before 0.11 it leaves a '+' as it
-// is.
+// Java clients write a space as '+'. PyIceberg does not, and 0.10 leaves a '+' as it is.
 std::vector<std::string> SegmentsOf(const HttpRequest& request) {
   std::vector<std::string> segments = absl::StrSplit(request.encoded_path, '/', absl::SkipEmpty());
   const bool is_form = !request.Header("user-agent").starts_with("PyIceberg/");
