@@ -231,7 +231,9 @@ absl::StatusOr<Report> RunUnmerge(const Call& call, const Context& context, Cata
                             undo.first_snapshot, " to ", undo.last_snapshot, ", ", outcome)}};
   report.warnings = undo.warnings;
   if (undo.objects.empty()) {
-    report.warnings.emplace_back("nothing was changed; 'varve restore' undoes earlier merges");
+    report.warnings.emplace_back(
+        "nothing was changed: that merge had no changes, or they are already undone; for an "
+        "earlier merge of this name, use 'varve restore'");
   }
   for (const UnmergeReport::Object& object : undo.objects) {
     report.rows.push_back(

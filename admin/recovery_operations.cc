@@ -132,8 +132,13 @@ absl::StatusOr<Report> RunRelocate(const Call& call, const Context& /*context*/,
                                      "client reads and writes below its own working directory"));
   }
   if (visits_target && !call.is_dry_run()) {
-    if (const auto left = CheckFilesLeftOutside(catalog->Current()).value_or(std::nullopt))
-      report.warnings.push_back(*left);
+    const auto left = CheckFilesLeftOutside(catalog->Current());
+    if (!left.ok()) {
+      report.warnings.push_back(
+          StrCat("files outside the data path were not checked: ", MessageOf(left.status())));
+    } else if (left->has_value()) {
+      report.warnings.push_back(**left);
+    }
     if (const absl::Status alone = CheckHasNoCopy(*catalog, catalog->Current()); !alone.ok())
       report.warnings.push_back(
           StrCat("clean-ups do not know what a copy needs: ", MessageOf(alone)));

@@ -13,7 +13,7 @@
 
 namespace varve {
 
-// On this channel the server tells each new snapshot of the unnamed lake; the payload is its id.
+// On this channel the server tells each new snapshot of the chosen lake; the payload is its id.
 inline constexpr std::string_view kSnapshotChannel = "varve_snapshots";
 
 // Also one that is incomplete or under repair, unlike CheckHasLake.

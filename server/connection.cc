@@ -321,6 +321,10 @@ void Connection::Deliver(const Notification& notification) {
         !self->context_.service->MayReceive(self->login_, notification)) {
       return;
     }
+    if (notification.process == 0 && self->snapshots_ != nullptr &&
+        !self->snapshots_->Covers(notification)) {
+      return;
+    }
     self->protocol_->conversation()->Deliver(notification, &self->out_);
     if (!self->out_.empty()) {
       self->SendAll();
@@ -501,6 +505,10 @@ void Connection::NoteListen() {
     context_.clients->AddListener();
     subscription_ = context_.service->NoteListener(login_);
   }
+}
+
+void Connection::SubscribeToSnapshots(const std::string& search_path) {
+  snapshots_ = context_.service->SubscribeToSnapshots(login_, search_path);
 }
 
 std::optional<absl::StatusOr<std::string>> Connection::RunStatement(std::string_view text) {

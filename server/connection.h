@@ -96,6 +96,7 @@ class Connection : public Client,
                      const absl::Status& outcome) override;
   void Tell(const Notification& notification) override;
   void NoteListen() override;
+  void SubscribeToSnapshots(const std::string& search_path) override;
   std::optional<absl::StatusOr<std::string>> RunStatement(std::string_view text) override;
   absl::StatusOr<std::unique_ptr<sql::RunningStatement>> StartCommand(
       ProgramCommand command) override;
@@ -144,6 +145,7 @@ class Connection : public Client,
   std::optional<sql::PruningObstacle> unpruned_;  // of the running statement
   // What to do when the output is sent.
   ClientProtocol::Step next_ = ClientProtocol::Step::kNeedsInput;
+  std::unique_ptr<SnapshotSubscription> snapshots_;  // null: those of every lake
 
   // Set once the client is let in, for other threads.
   std::atomic<Conversation*> conversation_ = nullptr;

@@ -558,7 +558,7 @@ void Conversation::NoteTag(std::string_view tag, std::string_view text) {
     surroundings_->NoteListen();
   }
   if (tag == "LISTEN" || tag == "UNLISTEN" || tag == "NOTIFY") {
-    listening_.Note(tag, text);
+    listening_.Note(tag, text, session_->Setting("search_path").value_or(""));
   } else if (tag == "SAVEPOINT" || tag == "RELEASE" || tag == "ROLLBACK" || tag == "COMMIT") {
     listening_.NoteTransactionControl(tag, text);
   }
@@ -652,6 +652,8 @@ void Conversation::CompleteMessage(const absl::Status& ended) {
       notification.process = options_.process;
       surroundings_->Tell(notification);
     }
+    if (const auto path = listening_.TakeNewSearchPath())
+      surroundings_->SubscribeToSnapshots(*path);
     for (; !undelivered_.empty(); undelivered_.pop_front()) {
       const Notification& first = undelivered_.front();
       AppendNotification(first.process, first.channel, first.payload, out_);

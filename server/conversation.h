@@ -60,6 +60,8 @@ class Surroundings {
   virtual void Tell(const Notification& notification) = 0;
   // The client has run LISTEN, which takes effect when it is committed.
   virtual void NoteListen() {}
+  // A LISTEN on kSnapshotChannel, which ran with this search path, has been committed.
+  virtual void SubscribeToSnapshots(const std::string& /*search_path*/) {}
   // Runs a statement that is not the session's business, and returns its tag; nullopt: it is.
   virtual std::optional<absl::StatusOr<std::string>> RunStatement(std::string_view /*text*/) {
     return std::nullopt;

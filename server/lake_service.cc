@@ -1,5 +1,7 @@
 #include "server/lake_service.h"
 
+#include "server/lake_subscription.h"
+
 #include <algorithm>
 #include <array>
 #include <cassert>
@@ -85,6 +87,12 @@ bool HasLoginSetting(const LoginRequest& request, std::string_view name, std::st
 // For what cannot fail, or has no way to name one.
 sql::LakeRef ChosenOrPublic(const sql::Database& database) {
   return sql::ChooseLake(database).value_or(database.DefaultLake());
+}
+
+SnapshotNews::Catalogs CatalogsBySchema(const sql::Database& database) {
+  SnapshotNews::Catalogs catalogs;
+  for (const sql::LakeRef& lake : database.lakes()) catalogs.emplace(lake->schema, lake->catalog);
+  return catalogs;
 }
 
 // In the form in which the program sends its flags. The process refuses any other.
@@ -479,12 +487,19 @@ void LakeService::Identify(LoginRequest* request) const {
   for (const auto& [setting, limit] : user->timeouts) request->timeout_limits[setting] = limit;
 }
 
-std::shared_ptr<void> LakeService::NoteListener(const LoginRequest& request) {
+std::unique_ptr<SnapshotSubscription> LakeService::SubscribeToSnapshots(
+    const LoginRequest& request, const std::string& search_path) {
   TakeInOpenLakes();
+  absl::StatusOr<Admission> admission = Admit(request);
+  auto subscription = std::make_unique<LakeSubscription>(
+      admission.ok() ? std::move(admission->database) : nullptr, search_path, request.user);
   const DatabaseName name = DatabaseName::Split(request.database);
   const std::lock_guard lock(mutex_);
-  if (name.is_main() || news_ == nullptr) return nullptr;
-  return news_->WatchRef(only_ != nullptr ? kOnlyLake : name.lake, name.ref);
+  if (!name.is_main() && news_ != nullptr && subscription->schema().has_value()) {
+    subscription->Keep(news_->WatchRef(only_ != nullptr ? kOnlyLake : name.lake, name.ref,
+                                       *subscription->schema()));
+  }
+  return subscription;
 }
 
 bool LakeService::MayReceive(const LoginRequest& request, const Notification& notification) const {
@@ -599,7 +614,7 @@ void LakeService::Signal(int32_t process, sql::BackendSignal signal) const {
 
 void LakeService::TakeIn(sql::Database* database, std::string_view name) {
   if (news_ != nullptr) {
-    news_->Watch(ChosenOrPublic(*database)->catalog, std::string(name));
+    news_->WatchDatabase(name, CatalogsBySchema(*database));
     database->SetSessions(offers_.sessions);
     for (const sql::LakeRef& lake : database->lakes()) NoteRoleOf(*lake->catalog);
   }
@@ -618,21 +633,18 @@ void LakeService::Attach(Offers offers) {
   const std::lock_guard lock(mutex_);
   offers_ = std::move(offers);
   news_ = std::make_unique<SnapshotNews>(
-      [this, tell = offers_.tell](const std::string& lake, SnapshotId snapshot) {
-        const auto open = OpenDatabases();
-        const auto database = open.find(std::string(DatabaseName::Split(lake).lake));
-        if (database == open.end()) return;
+      [tell = offers_.tell](const std::string& lake, const std::string& schema,
+                            SnapshotId snapshot) {
         tell({.channel = std::string(kSnapshotChannel),
               .payload = StrCat(snapshot),
               .database = lake,
-              .schema = ChosenOrPublic(*database->second)->schema});
+              .schema = schema});
       },
       offers_.has_listeners);
   if (shared_ != nullptr && only_ != nullptr) {
     // Clients that came for the writer look for it again when they connect, and not before.
     shared_->SetEvents(
-        {.reopened =
-             [this] { news_->Watch(ChosenOrPublic(*only_)->catalog, std::string(kOnlyLake)); },
+        {.reopened = [this] { news_->WatchDatabase(kOnlyLake, CatalogsBySchema(*only_)); },
          .demoted = offers_.close_connections});
   }
   for (const auto& [name, database] : OpenDatabases()) TakeIn(database.get(), name);

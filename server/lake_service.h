@@ -158,7 +158,8 @@ class LakeService : public Service {
                                                             sql::SessionEvents events) override;
   void Identify(LoginRequest* request) const override;
   void NoteFailure(const LoginRequest& request, const absl::Status& error) override;
-  std::shared_ptr<void> NoteListener(const LoginRequest& request) override;
+  std::unique_ptr<SnapshotSubscription> SubscribeToSnapshots(
+      const LoginRequest& request, const std::string& search_path) override;
   bool MayReceive(const LoginRequest& request, const Notification& notification) const override;
   absl::StatusOr<std::unique_ptr<sql::RunningStatement>> StartCommand(
       const LoginRequest& request, ProgramCommand command) override;

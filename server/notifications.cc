@@ -23,7 +23,7 @@ std::string FoldedName(const SqlToken& name) {
 
 }  // namespace
 
-void Listening::Note(std::string_view tag, std::string_view statement) {
+void Listening::Note(std::string_view tag, std::string_view statement, std::string search_path) {
   SqlLexer lexer(statement, SqlQuotes::kOfDumps);
   NextToken(&lexer);  // the statement's own word
   const SqlToken name = NextToken(&lexer);
@@ -35,7 +35,9 @@ void Listening::Note(std::string_view tag, std::string_view statement) {
     }
     told_.push_back(std::move(notification));
   } else {
-    changes_.push_back({.listens = tag == "LISTEN", .channel = name.IsName() ? channel : ""});
+    changes_.push_back({.listens = tag == "LISTEN",
+                        .channel = name.IsName() ? channel : "",
+                        .search_path = std::move(search_path)});
   }
 }
 
@@ -86,6 +88,7 @@ std::vector<Notification> Listening::EndTransaction(bool committed) {
   std::vector<Notification> told = std::exchange(told_, {});
   for (Change& change : changes) {
     if (change.listens) {
+      if (change.channel == kSnapshotChannel) new_search_path_ = std::move(change.search_path);
       channels_.insert(std::move(change.channel));
     } else if (change.channel.empty()) {
       channels_.clear();

@@ -42,6 +42,11 @@ class Service {
   virtual void NoteFailure(const LoginRequest& /*request*/, const absl::Status& /*error*/) {}
   // The client runs its first LISTEN. Its connection keeps the result until it ends.
   virtual std::shared_ptr<void> NoteListener(const LoginRequest& /*request*/) { return nullptr; }
+  // Which lake's snapshots a LISTEN with this search path asks for; null: those of every lake.
+  virtual std::unique_ptr<SnapshotSubscription> SubscribeToSnapshots(
+      const LoginRequest& /*request*/, const std::string& /*search_path*/) {
+    return nullptr;
+  }
   // Whether a listening client may get the notification.
   virtual bool MayReceive(const LoginRequest& /*request*/,
                           const Notification& /*notification*/) const {

@@ -4,6 +4,7 @@
 #include <condition_variable>
 #include <map>
 #include <mutex>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -39,7 +40,8 @@ std::vector<SnapshotId> TakeNews(const CatalogState& state, SnapshotId* told) {
 // Once it is listed, only the thread of the news changes it.
 struct SnapshotNews::WatchedRef {
   std::string database;  // LAKE@REF
-  Csn fork = 0;          // of the ref that `told` is about
+  std::string schema;
+  Csn fork = 0;  // of the ref that `told` is about
   SnapshotId told = 0;
 };
 
@@ -49,6 +51,7 @@ struct SnapshotNews::Signal {
     std::shared_ptr<Catalog> catalog;
     SnapshotId told = 0;
     std::string lake;
+    std::string schema;
   };
   // Requires: the mutex is held.
   void NotePublished(const Catalog* catalog) {
@@ -78,7 +81,8 @@ struct SnapshotNews::Signal {
   std::mutex mutex;
   std::condition_variable wake;
   std::vector<Watched> watched;
-  std::map<std::string, std::weak_ptr<WatchedRef>> refs;  // by database
+  // By database and schema.
+  std::map<std::pair<std::string, std::string>, std::weak_ptr<WatchedRef>> refs;
   bool has_rung = false;
   bool stopped = false;
 };
@@ -110,6 +114,11 @@ SnapshotNews::SnapshotNews(Tell tell)
       }) {}
 
 SnapshotNews::SnapshotNews(TellOfLake tell, std::function<bool()> is_wanted)
+    : SnapshotNews([tell = std::move(tell)](const std::string& lake, const std::string& /*schema*/,
+                                            SnapshotId snapshot) { tell(lake, snapshot); },
+                   std::move(is_wanted)) {}
+
+SnapshotNews::SnapshotNews(TellOfSchema tell, std::function<bool()> is_wanted)
     : tell_(std::move(tell)), signal_(std::make_shared<Signal>()) {
   signal_->is_wanted = std::move(is_wanted);
   thread_ = std::thread([this] { Run(); });
@@ -130,44 +139,65 @@ SnapshotNews::~SnapshotNews() {
 }
 
 void SnapshotNews::Watch(std::shared_ptr<Catalog> catalog, std::string lake) {
+  WatchSchema(std::move(catalog), std::move(lake), "public", /*from_start=*/false);
+}
+
+void SnapshotNews::WatchDatabase(std::string_view lake, const Catalogs& by_schema) {
+  std::unique_lock lock(signal_->mutex);
+  const bool is_known = std::ranges::count(signal_->watched, lake, &Signal::Watched::lake) > 0;
+  lock.unlock();
+  for (const auto& [schema, catalog] : by_schema) {
+    WatchSchema(catalog, std::string(lake), schema, /*from_start=*/is_known);
+  }
+  ForgetAllBut(lake, by_schema);
+}
+
+void SnapshotNews::WatchSchema(std::shared_ptr<Catalog> catalog, std::string lake,
+                               const std::string& schema, bool from_start) {
   catalog->listener<Bell>().Connect(signal_, catalog.get());
-  const SnapshotId latest = catalog->LatestState()->last_snapshot;
+  const SnapshotId told = from_start ? 0 : catalog->LatestState()->last_snapshot;
   const std::lock_guard lock(signal_->mutex);
-  const auto before = std::find_if(
-      signal_->watched.begin(), signal_->watched.end(), [&](const Signal::Watched& one) {
-        return lake.empty() ? one.catalog->path() == catalog->path() : one.lake == lake;
-      });
+  const auto before = std::ranges::find_if(signal_->watched, [&](const Signal::Watched& one) {
+    return lake.empty() ? one.catalog->path() == catalog->path()
+                        : one.lake == lake && one.schema == schema;
+  });
   if (before == signal_->watched.end()) {
     signal_->watched.push_back(
-        {.catalog = std::move(catalog), .told = latest, .lake = std::move(lake)});
+        {.catalog = std::move(catalog), .told = told, .lake = std::move(lake), .schema = schema});
   } else {
     if (before->catalog == catalog) return;
-    if (before->catalog->path() != catalog->path())
-      before->told = HoldsLake(*before->catalog) ? latest : 0;
+    if (before->catalog->path() != catalog->path()) before->told = told;
     before->catalog.swap(catalog);  // it closes without the lock
   }
   signal_->Ring();
 }
 
 void SnapshotNews::Forget(std::string_view lake) {
-  std::unique_lock lock(signal_->mutex);
-  const auto one = std::ranges::find(signal_->watched, lake, &Signal::Watched::lake);
-  if (one == signal_->watched.end()) return;
-  const std::shared_ptr<Catalog> catalog = std::move(one->catalog);
-  signal_->watched.erase(one);
-  lock.unlock();
-  catalog->listener<Bell>().Connect(nullptr, nullptr);
+  ForgetAllBut(lake, {});
 }
 
-std::shared_ptr<void> SnapshotNews::WatchRef(std::string_view lake, std::string_view ref) {
-  const auto fresh =
-      std::make_shared<WatchedRef>(WatchedRef{.database = DatabaseName{.lake = lake}.WithRef(ref)});
+void SnapshotNews::ForgetAllBut(std::string_view lake, const Catalogs& kept) {
+  std::unique_lock lock(signal_->mutex);
+  std::vector<Signal::Watched>& watched = signal_->watched;
+  const auto rest = std::partition(watched.begin(), watched.end(), [&](const Signal::Watched& one) {
+    return one.lake != lake || kept.contains(one.schema);
+  });
+  const std::vector<Signal::Watched> gone(rest, watched.end());
+  watched.erase(rest, watched.end());
+  lock.unlock();
+  for (const Signal::Watched& one : gone) one.catalog->listener<Bell>().Connect(nullptr, nullptr);
+}
+
+std::shared_ptr<void> SnapshotNews::WatchRef(std::string_view lake, std::string_view ref,
+                                             std::string_view schema) {
+  const auto fresh = std::make_shared<WatchedRef>(WatchedRef{
+      .database = DatabaseName{.lake = lake}.WithRef(ref), .schema = std::string(schema)});
   if (const std::shared_ptr<const CatalogState> state = LatestStateOf(*fresh)) {
     fresh->fork = state->ref->fork;
     fresh->told = state->last_snapshot;
   }
   const std::lock_guard lock(signal_->mutex);
-  std::weak_ptr<WatchedRef>& listed = signal_->refs[fresh->database];
+  std::weak_ptr<WatchedRef>& listed = signal_->refs[{fresh->database, fresh->schema}];
   if (std::shared_ptr<WatchedRef> shared = listed.lock()) return shared;
   listed = fresh;
   signal_->Ring();
@@ -179,7 +209,9 @@ std::shared_ptr<const CatalogState> SnapshotNews::LatestStateOf(const WatchedRef
   std::shared_ptr<Catalog> main;
   {
     const std::lock_guard lock(signal_->mutex);
-    const auto one = std::ranges::find(signal_->watched, name.lake, &Signal::Watched::lake);
+    const auto one = std::ranges::find_if(signal_->watched, [&](const Signal::Watched& other) {
+      return other.lake == name.lake && other.schema == ref.schema;
+    });
     if (one == signal_->watched.end()) return nullptr;
     main = one->catalog;
   }
@@ -196,25 +228,27 @@ void SnapshotNews::TellOf(WatchedRef* ref) const {
     ref->told = state->ref->start;
   }
   if (state->ref->is_tag) return;
-  for (const SnapshotId snapshot : TakeNews(*state, &ref->told)) tell_(ref->database, snapshot);
+  for (const SnapshotId snapshot : TakeNews(*state, &ref->told)) {
+    tell_(ref->database, ref->schema, snapshot);
+  }
 }
 
 void SnapshotNews::Run() {
   std::unique_lock lock(signal_->mutex);
   while (!signal_->stopped) {
     signal_->has_rung = false;
-    std::vector<std::pair<std::string, SnapshotId>> news;
+    std::vector<std::tuple<std::string, std::string, SnapshotId>> news;
     for (Signal::Watched& one : signal_->watched) {
       for (const SnapshotId snapshot : TakeNews(*one.catalog->LatestState(), &one.told)) {
-        news.emplace_back(one.lake, snapshot);
+        news.emplace_back(one.lake, one.schema, snapshot);
       }
     }
     std::vector<std::weak_ptr<WatchedRef>> refs;
     std::erase_if(signal_->refs, [](const auto& entry) { return entry.second.expired(); });
     for (const auto& [database, ref] : signal_->refs) refs.push_back(ref);
     lock.unlock();
-    for (const auto& [lake, snapshot] : news) {
-      tell_(lake, snapshot);
+    for (const auto& [lake, schema, snapshot] : news) {
+      tell_(lake, schema, snapshot);
     }
     for (const std::weak_ptr<WatchedRef>& listed : refs) {
       if (const std::shared_ptr<WatchedRef> ref = listed.lock()) TellOf(ref.get());

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -24,30 +25,41 @@ class SnapshotNews {
   // thread.
   using TellOfLake = std::function<void(const std::string& lake, SnapshotId snapshot)>;
   explicit SnapshotNews(TellOfLake tell, std::function<bool()> is_wanted = nullptr);
+  // The same, with the metadata schema.
+  using TellOfSchema =
+      std::function<void(const std::string& lake, const std::string& schema, SnapshotId snapshot)>;
+  SnapshotNews(TellOfSchema tell, std::function<bool()> is_wanted);
   ~SnapshotNews();
   SnapshotNews(const SnapshotNews&) = delete;
   SnapshotNews& operator=(const SnapshotNews&) = delete;
 
   // From the next snapshot on. A catalog that was opened anew takes the place of the one before,
-  // and is told of from where that one was. So does that of another schema, from its start if it is
-  // the database's first lake.
+  // and is told of from where that one was.
   void Watch(std::shared_ptr<Catalog> catalog, std::string lake = "");
-  // Lets go of the lake's catalog.
+  // The same for all metadata schemas of a database. One that is new since the last call is told of
+  // from its start, and one that is gone is forgotten.
+  using Catalogs = std::map<std::string, std::shared_ptr<Catalog>>;
+  void WatchDatabase(std::string_view lake, const Catalogs& by_schema);
+  // Lets go of the lake's catalogs.
   void Forget(std::string_view lake);
   // Like Watch, for a branch of a watched lake, told as LAKE@REF, for as long as the result lives.
   // A later branch of the same name takes its place.
-  std::shared_ptr<void> WatchRef(std::string_view lake, std::string_view ref);
+  std::shared_ptr<void> WatchRef(std::string_view lake, std::string_view ref,
+                                 std::string_view schema = "public");
 
  private:
   struct Signal;
   struct WatchedRef;
   class Bell;
+  void WatchSchema(std::shared_ptr<Catalog> catalog, std::string lake, const std::string& schema,
+                   bool from_start);
+  void ForgetAllBut(std::string_view lake, const Catalogs& kept);
   void Run();
   // Null if the ref is not there now.
   std::shared_ptr<const CatalogState> LatestStateOf(const WatchedRef& ref) const;
   void TellOf(WatchedRef* ref) const;
 
-  const TellOfLake tell_;
+  const TellOfSchema tell_;
   const std::shared_ptr<Signal> signal_;
   std::thread thread_;
 };

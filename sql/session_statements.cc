@@ -5,6 +5,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/lake_choice.h"
 #include "sql/dml/changed_rows.h"
 #include "sql/dml/changes_in_with.h"
 #include "sql/dml/explanation.h"
@@ -127,10 +128,12 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
     case PG_QUERY__NODE__NODE_CLOSE_PORTAL_STMT: return RunCursor(node, std::move(scope), is_last);
     // What these mean is the connection's business (server/notifications.h).
     case PG_QUERY__NODE__NODE_LISTEN_STMT:
-      VARVE_RETURN_IF_ERROR(
-          CheckChannelTellsOfLake(*state_.names.database, TextOf(node.listen_stmt->conditionname),
-                                  {.search_path = state_.settings.Get("search_path").value_or(""),
-                                   .user = state_.options.user}));
+      if (TextOf(node.listen_stmt->conditionname) == kSnapshotChannel) {
+        const std::string path = state_.settings.Get("search_path").value_or("");
+        VARVE_RETURN_IF_ERROR(
+            ChooseLake(*state_.names.database, {.search_path = path, .user = state_.options.user})
+                .status());
+      }
       return RunNothing("LISTEN", EndOf(is_last));
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT: return RunNothing("UNLISTEN", EndOf(is_last));
     case PG_QUERY__NODE__NODE_NOTIFY_STMT: return RunNothing("NOTIFY", EndOf(is_last));

@@ -99,7 +99,7 @@ absl::Status DecideHolds(const ReadView& view, const TableDirectories& directori
   for (QueuedFile& file : *files) {
     std::tie(file.hold, file.holder) = hold_of(file);
     const auto [by_any, by_uncertain] = namesakes.at(FileNameOf(file.path));
-    if (file.hold == FileHold::kNone)
+    if (file.hold == FileHold::kNone && by_any != FileHold::kNone)
       file.hold = aliases.IsUncertain(file.path) ? by_any : by_uncertain;
   }
   return absl::OkStatus();

@@ -96,10 +96,11 @@ std::optional<std::string> PathAliases::Respell(std::string_view path) {
   return plain == path ? std::nullopt : std::optional(std::move(plain));
 }
 
-bool PathAliases::IsUncertain(std::string_view path) const {
-  if (path.starts_with('/') || path.starts_with(data_path_)) return false;
+bool PathAliases::IsUncertain(std::string_view path) {
+  if (path.starts_with('/') || path.starts_with(data_path_)) return IsLostOutside(path);
   const size_t scheme = path.find("://");
-  return scheme == std::string_view::npos || !data_path_.starts_with(path.substr(0, scheme + 1));
+  return scheme == std::string_view::npos || !data_path_.starts_with(path.substr(0, scheme + 1)) ||
+         IsLostOutside(path);
 }
 
 bool PathAliases::IsLostOutside(std::string_view path) {

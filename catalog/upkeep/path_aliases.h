@@ -25,9 +25,9 @@ class PathAliases {
   std::optional<std::string> Respell(std::string_view path);
   // As a listing of the data path would spell it.
   std::string AsListed(std::string_view path) { return Respell(path).value_or(std::string(path)); }
-  // Whether it may be any file of its name: it is relative to a client's directory, or has another
-  // scheme than the data path, as s3a:// for s3://.
-  bool IsUncertain(std::string_view path) const;
+  // Whether it may be any file of its name: it is relative to a client's directory, has another
+  // scheme than the data path, as s3a:// for s3://, or is lost outside.
+  bool IsUncertain(std::string_view path);
   // Whether it is a local path outside the data path that leads to no file. That file may have been
   // moved, or have been added through a link that is gone.
   bool IsLostOutside(std::string_view path);

@@ -49,10 +49,6 @@ absl::StatusOr<std::vector<QueuedFile>> ReadHeld(const RowTransaction& rows,
   return files;
 }
 
-bool IsRelativeToClient(std::string_view path, const TableDirectories& directories) {
-  return directories.data_path().starts_with('/') && !IsAbsolutePath(path);
-}
-
 // DuckDB does not see these rows, or takes their files for orphans because of an alias.
 absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirectories& directories,
                                   std::set<std::string>* paths) {
@@ -63,7 +59,7 @@ absl::Status AddUnrecognizedFiles(const RowTransaction& rows, const TableDirecto
                          FindRetained(*view.state(), /*held=*/{}, absl::InfiniteFuture()));
   PathAliases aliases(directories.data_path());
   return ForEachFileRow(view, directories, [&](const RowReader& row, std::string_view path) {
-    if (IsRelativeToClient(path, directories) || aliases.IsLostOutside(path) ||
+    if (aliases.IsUncertain(path) ||
         aliases.Respell(path).value_or("").starts_with(directories.data_path()) ||
         retained.IsReclaimable(row.begin(), row.end()) ||
         left->IsReclaimable(row.begin(), row.end())) {
@@ -86,8 +82,8 @@ absl::Status AddLaterFiles(const ReadView& base, const ReadView& latest,
   return absl::OkStatus();
 }
 
-// As a listing of the data path spells them. A path that is relative to a client's directory, or
-// that leads nowhere, stands for all stored files of its name.
+// As a listing of the data path spells them. An uncertain path stands for all stored files of its
+// name.
 absl::StatusOr<std::vector<ScheduledPath>> AsScheduled(const std::set<std::string>& paths,
                                                        const ReadView& view,
                                                        const TableDirectories& directories) {
@@ -98,17 +94,16 @@ absl::StatusOr<std::vector<ScheduledPath>> AsScheduled(const std::set<std::strin
   bool has_relative = false;
   for (const std::string& path : paths) {
     scheduled.push_back(directories.ToScheduled(aliases.AsListed(path)));
-    const bool is_relative = IsRelativeToClient(path, directories);
-    if (is_relative || aliases.IsLostOutside(path)) uncertain.insert(FileNameOf(path));
-    has_relative = has_relative || is_relative;
+    if (aliases.IsUncertain(path)) uncertain.insert(FileNameOf(path));
+    has_relative |= directories.data_path().starts_with('/') && !IsAbsolutePath(path);
   }
   if (uncertain.empty()) return scheduled;
-  const absl::StatusOr<std::vector<ScheduledPath>> stored =
-      AllStoredPaths(view, "a file was added by a relative path");
   // A server that cannot see the data path cannot tell that a file is missing either.
-  if (!stored.ok() && !has_relative) return scheduled;
-  VARVE_RETURN_IF_ERROR(stored.status());
-  std::ranges::copy_if(*stored, std::back_inserter(scheduled), [&](const ScheduledPath& file) {
+  if (!has_relative && absl::IsFailedPrecondition(OpenLakeFolder(view).status())) return scheduled;
+  VARVE_ASSIGN_OR_RETURN(const std::vector<ScheduledPath> stored,
+                         AllStoredPaths(view, has_relative ? "a file was added by a relative path"
+                                                           : "an added file may have been moved"));
+  std::ranges::copy_if(stored, std::back_inserter(scheduled), [&](const ScheduledPath& file) {
     return uncertain.contains(FileNameOf(file.path));
   });
   return scheduled;
@@ -151,7 +146,7 @@ absl::StatusOr<std::vector<ScheduledPath>> PathsToKeepOnRef(const RowTransaction
                          TableDirectories::Load(rows.base().state()));
   PathAliases aliases(of_ref.data_path());
   const auto is_recognized = [&](const RowReader& row, const std::string& path) {
-    return row.end() == kNoEnd && !IsRelativeToClient(path, of_ref) && !aliases.IsLostOutside(path);
+    return row.end() == kNoEnd && !aliases.IsUncertain(path);
   };
   for (const RelationId relation : kFileRelations) {
     VARVE_RETURN_IF_ERROR(ForEachFileRow(rows, rows.directory()->FindById(relation), of_ref, {},

@@ -31,10 +31,20 @@ def text_of(value: object) -> str:
     return str(value)
 
 
+def flag_text_of(value: object) -> str:
+    """A list is for a flag such as --only=NAME,NAME."""
+    if not isinstance(value, list | tuple):
+        return text_of(value)
+    items = [text_of(item) for item in value]
+    if not items or not all(re.fullmatch('(?:[^,"]|"[^"]*")+', item) for item in items):
+        raise InvalidArgument(f"expected a list of names, with any commas in double quotes, not {value!r}")
+    return ",".join(items)
+
+
 def flags_of(options: Mapping[str, object]) -> list[str]:
     """dry_run=True is --dry-run, and from_="b" is --from=b. None leaves a flag out."""
     return ["--" + name.rstrip("_").replace("_", "-")
-            + ("" if value is True else "=false" if value is False else f"={text_of(value)}")
+            + ("" if value is True else "=false" if value is False else f"={flag_text_of(value)}")
             for name, value in sorted(options.items()) if value is not None]
 
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/query/query_planner.h"
+#include "sql/settings/clause_check.h"
 #include "sql/syntax/deparse.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/definition_text.h"
@@ -78,6 +80,25 @@ absl::StatusOr<std::vector<ResultColumn>> ColumnsOfView(const PgQuery__ViewStmt&
     columns.push_back(std::move(column));
   }
   return columns;
+}
+
+// nullopt: the statement has no such option.
+absl::StatusOr<std::optional<std::string>> PathOptionOf(const PgQuery__ViewStmt& create) {
+  std::optional<std::string> path;
+  for (const PgQuery__Node* option : ListOf(create.n_options, create.options)) {
+    if (TextOf(option->def_elem->defname) != kViewPathOption) continue;
+    const PgQuery__Node* const value = option->def_elem->arg;
+    if (value != nullptr && value->node_case == PG_QUERY__NODE__NODE_STRING) {
+      path = StringOf(value);
+    } else if (value != nullptr && value->node_case == PG_QUERY__NODE__NODE_TYPE_NAME &&
+               value->type_name->n_names == 1) {  // pg_dump does not quote a plain name
+      path = QuoteName(StringOf(value->type_name->names[0]));
+    } else {
+      return MakeError(sqlstate::kInvalidParameterValue,
+                       StrCat("option \"", kViewPathOption, "\" takes a string"));
+    }
+  }
+  return path;
 }
 
 // A view that takes the place of another one may have more columns, else it must be alike.
@@ -165,8 +186,11 @@ absl::Status CreateView(const PgQuery__ViewStmt& create, const DefinitionContext
     return MakeError(sqlstate::kFeatureNotSupported, "WITH CHECK OPTION is not supported",
                      "Rows cannot be changed through a view.");
   }
-  VARVE_ASSIGN_OR_RETURN(std::vector<ResultColumn> columns,
-                         ColumnsOfView(create, context.statement));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> path, PathOptionOf(create));
+  const SessionNames on_path = context.names.InViewWith(path.value_or(""));
+  StatementContext statement = context.statement;
+  if (path.has_value()) statement.names = &on_path;
+  VARVE_ASSIGN_OR_RETURN(std::vector<ResultColumn> columns, ColumnsOfView(create, statement));
   VARVE_ASSIGN_OR_RETURN(const FoundView found, FindView(name, context));
   if (found.lake->rows.FindRelation(name.relname) != nullptr ||
       found.definitions->FindSequence(name.relname) != nullptr) {
@@ -187,7 +211,7 @@ absl::Status CreateView(const PgQuery__ViewStmt& create, const DefinitionContext
                                .columns = columns,
                                .query = WithColumnNames(
                                    query, ListOf(create.n_aliases, create.aliases), columns),
-                               .search_path = context.names.search_path()});
+                               .search_path = path.value_or(context.names.search_path())});
 }
 
 absl::Status DropViewsOf(const LakeTransactionRef& lake, std::string_view kind,

@@ -200,6 +200,10 @@ SystemContextRef SessionNames::System() const {
   context->search_path = SessionPath();
   if (!state_.temporary->empty()) context->schemas.push_back(DescribeTemporary(*state_.temporary));
   std::vector<LakeRef> readable;
+  const auto lake_of = [this](std::string_view path) {
+    const auto chosen = ChooseLake(*state_.database, {.search_path = path, .user = state_.user});
+    return chosen.value_or(state_.database->DefaultLake())->schema;
+  };
   for (const LakeRef& lake : state_.database->lakes()) {
     const absl::StatusOr<LakeTransactionRef> transaction = transaction_->InLake(lake->schema);
     if (!transaction.ok() || *transaction == nullptr || (*transaction)->is_dropped) continue;
@@ -220,7 +224,7 @@ SystemContextRef SessionNames::System() const {
         DescribeWithDefinitions(*transaction).value_or(DescriptionOf(*transaction));
     // A view that cannot be qualified is shown as it was written.
     QualifyViews(*transaction, transaction_, search_path(),
-                 std::bind_front(&SessionNames::SchemasOf, this), &description)
+                 std::bind_front(&SessionNames::SchemasOf, this), &description, lake_of)
         .IgnoreError();
     const std::shared_ptr<const RelationDirectory>& relations = (*transaction)->rows.directory();
     context->schemas.push_back(only.empty() ? lake->description->Get(relations, description)

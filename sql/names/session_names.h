@@ -60,6 +60,11 @@ class SessionNames : public QueryNames {
                std::optional<InView> view = std::nullopt)
       : state_(*state), transaction_(transaction), tree_(tree), view_(std::move(view)) {}
 
+  // The same statement's names, as a view with this path finds them.
+  SessionNames InViewWith(std::string search_path) const {
+    return {&state_, transaction_, tree_, InView{.search_path = std::move(search_path)}};
+  }
+
   // This and FindWritable lock the table for reading or writing. Errors: also those of Lock.
   absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override;
   absl::Status CheckHasNoAt(const PgQuery__RangeVar& name) const override;

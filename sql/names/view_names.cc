@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <span>
 
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/settings/clause_check.h"
 #include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/definition_text.h"
@@ -17,6 +18,11 @@ namespace varve::sql {
 namespace {
 
 using TableNames = std::set<const PgQuery__RangeVar*>;
+
+struct PathMeaning {
+  std::vector<std::string> schemas;
+  std::string chosen_lake;
+};
 
 // Removes the names in `select` that mean one of its WITH queries.
 void EraseWithNames(const PgQuery__SelectStmt& select, TableNames* names) {
@@ -52,24 +58,37 @@ TableNames UnqualifiedTablesIn(const PgQuery__Node& query) {
   return names;
 }
 
+// Whether the query names `current` or `varve`, whose lake the search path chooses.
+bool ReadsChosenLake(std::string_view query) {
+  SqlLexer lexer(query);
+  bool follows_schema = false;
+  for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
+    if (token.kind == SqlToken::Kind::kComment) continue;
+    if (follows_schema && token.IsSymbol('.')) return true;
+    follows_schema = token.IsName() && (EqualsIgnoreCase(token.text, kCurrentSchema) ||
+                                        EqualsIgnoreCase(token.text, kVarveSchema));
+  }
+  return false;
+}
+
 absl::StatusOr<bool> SchemaHas(std::string_view schema, std::string_view name,
-                               SessionTransaction* transaction) {
+                               const PathMeaning& path, SessionTransaction* transaction) {
   if (schema == kVarveSchema) return VarveSchema()->Find(name) != nullptr;
   VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake,
-                         transaction->InLake(schema == kCurrentSchema ? kPublicSchema : schema));
+                         transaction->InLake(schema == kCurrentSchema ? path.chosen_lake : schema));
   if (lake == nullptr) return false;
   if (lake->rows.FindRelation(name) != nullptr) return true;
   VARVE_ASSIGN_OR_RETURN(const auto definitions, LakeDefinitions::Read(lake));
   return definitions->HasName(name);
 }
 
-absl::StatusOr<std::string> QualifiedQuery(std::string query, std::span<const std::string> path,
+absl::StatusOr<std::string> QualifiedQuery(std::string query, const PathMeaning& path,
                                            SessionTransaction* transaction) {
   VARVE_ASSIGN_OR_RETURN(const auto tree, SyntaxTree::Parse(query));
   std::map<int32_t, std::string, std::greater<>> prefixes;  // last first, so that places stay
   for (const PgQuery__RangeVar* name : UnqualifiedTablesIn(*tree->statements()[0]->stmt)) {
-    for (const std::string& schema : path) {
-      VARVE_ASSIGN_OR_RETURN(const bool has, SchemaHas(schema, name->relname, transaction));
+    for (const std::string& schema : path.schemas) {
+      VARVE_ASSIGN_OR_RETURN(const bool has, SchemaHas(schema, name->relname, path, transaction));
       if (has) prefixes.try_emplace(name->location, StrCat(QuoteName(schema), "."));
     }
   }
@@ -81,7 +100,7 @@ absl::StatusOr<std::string> QualifiedQuery(std::string query, std::span<const st
 
 absl::Status QualifyViews(const LakeTransactionRef& lake, SessionTransaction* transaction,
                           std::string_view session_path, const SchemasOfPath& schemas_of,
-                          LakeDescription* description) {
+                          LakeDescription* description, const LakeOfPath& lake_of) {
   if (std::ranges::count(description->views, SystemRelationKind::kView, &SystemRelation::kind) ==
       0) {
     return absl::OkStatus();
@@ -91,10 +110,15 @@ absl::Status QualifyViews(const LakeTransactionRef& lake, SessionTransaction* tr
   for (SystemRelation& shown : description->views) {
     const ViewDefinition* const view = definitions->FindView(shown.name);
     if (view == nullptr) continue;
-    const std::vector<std::string> path = schemas_of(view->search_path);
-    if (path == session) continue;
+    const PathMeaning path = {
+        .schemas = schemas_of(view->search_path),
+        .chosen_lake = lake_of ? lake_of(view->search_path) : std::string(kPublicSchema)};
+    if (path.schemas == session) continue;
     VARVE_ASSIGN_OR_RETURN(shown.definition, QualifiedQuery(shown.definition, path, transaction));
-    description->definitions += shown.definition;  // descriptions are cached by this text
+    if (ReadsChosenLake(shown.definition))
+      shown.option = StrCat(kViewPathOption, "=", view->search_path);
+    // Descriptions are cached by this text.
+    StrAppend(&description->definitions, shown.definition, shown.option);
   }
   return absl::OkStatus();
 }

@@ -32,11 +32,11 @@ bool IsSwitchedOff(const PgQuery__DefElem& option) {
   return !ParseSettingBool(word).value_or(true);
 }
 
-absl::Status CheckWithOptions(std::span<PgQuery__Node* const> options) {
+absl::Status CheckWithOptions(std::span<PgQuery__Node* const> options, bool is_view = false) {
   for (const PgQuery__Node* node : options) {
     const std::string_view name = TextOf(node->def_elem->defname);
     const bool is_off = IsSwitchedOff(*node->def_elem);
-    if (name == "oids" && is_off) continue;
+    if ((name == "oids" && is_off) || (name == kViewPathOption && is_view)) continue;
     VARVE_RETURN_IF_ERROR(RefuseIf(name == "security_invoker" && is_off,
                                    "a view with its owner's rights",
                                    "Grant the rights on the tables that it reads."));
@@ -142,7 +142,8 @@ absl::Status CheckClause(const PgQuery__Node& node) {
                                TextOf(create.access_method), TextOf(create.tablespacename));
     }
     case PG_QUERY__NODE__NODE_VIEW_STMT:
-      return CheckWithOptions(ListOf(node.view_stmt->n_options, node.view_stmt->options));
+      return CheckWithOptions(ListOf(node.view_stmt->n_options, node.view_stmt->options),
+                              /*is_view=*/true);
     case PG_QUERY__NODE__NODE_DO_STMT:
       return RefuseFeature("DO",
                            "There is no PL/pgSQL. Send the block's statements in a transaction.");

@@ -11,6 +11,9 @@
 
 namespace varve::sql {
 
+// In CREATE VIEW ... WITH: the search path of the view's query, in place of the session's.
+inline constexpr std::string_view kViewPathOption = "search_path";
+
 // What a statement has at any depth.
 struct StatementLocking {
   bool locks_rows = false;      // FOR UPDATE or a relative

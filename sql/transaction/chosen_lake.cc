@@ -87,18 +87,4 @@ absl::StatusOr<LakeRef> ChooseLake(const Database& database, const LakeChoice& c
   return ChooseLake(database, {.schema = *only});
 }
 
-absl::Status CheckChannelTellsOfLake(const Database& database, std::string_view channel,
-                                     const LakeChoice& choice) {
-  if (channel != kSnapshotChannel) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const LakeRef chosen, ChooseLake(database, choice));
-  const absl::StatusOr<LakeRef> told =
-      ChooseLake(database.main() != nullptr ? *database.main() : database);
-  if (told.ok() && ((*told)->schema == chosen->schema || !HoldsLake(*chosen->catalog))) {
-    return absl::OkStatus();
-  }
-  return MakeError(sqlstate::kFeatureNotSupported,
-                   StrCat(channel, " tells only of a database's sole lake, or of that in public"),
-                   "Poll varve.snapshots instead.");
-}
-
 }  // namespace varve::sql

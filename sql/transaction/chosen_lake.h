@@ -29,9 +29,4 @@ struct LakeChoice {
 // 22023 (there are several).
 absl::StatusOr<LakeRef> ChooseLake(const Database& database, const LakeChoice& choice = {});
 
-// For LISTEN. Errors: 0A000 (the channel is kSnapshotChannel, and would not tell of the chosen
-// lake), and those of ChooseLake.
-absl::Status CheckChannelTellsOfLake(const Database& database, std::string_view channel,
-                                     const LakeChoice& choice);
-
 }  // namespace varve::sql

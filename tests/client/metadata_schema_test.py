@@ -7,6 +7,7 @@ import json
 import os
 import shutil
 import time
+import subprocess
 import unittest
 import urllib.error
 import urllib.request
@@ -241,16 +242,54 @@ class MetadataSchemaTest(unittest.TestCase):
             self.assertNotIn("nothing was revoked", self.change(revoke, path))
             self.assertEqual(self.lakes_of_ana(), [])
 
-    def test_nobody_listens_for_a_lake_that_is_not_announced(self):
-        self.start("dw", "sales")
-        listen = "LISTEN varve_snapshots"
-        self.assertRaisesRegex(psycopg2.Error, "dw.*sales", self.change, listen)
-        self.assertRaisesRegex(psycopg2.Error, "tells only", self.change, listen, "dw")
-        self.change("LISTEN other", "dw")
-        self.attach("public")
-        self.assertRaisesRegex(psycopg2.Error, "tells only", self.change, listen, "dw")
-        for path in "DEFAULT", "state":
-            self.change(listen, path)
+    def listener(self, path="DEFAULT", database="lake"):
+        connection = self.enterContext(contextlib.closing(psycopg2.connect(self.server.conninfo(database))))
+        connection.autocommit = True
+        connection.cursor().execute(f"SET search_path = {path}; LISTEN varve_snapshots; RESET search_path")
+        return connection
+
+    def assert_hears(self, listener, snapshots):
+        eventually(lambda: listener.poll() or len(listener.notifies) >= len(snapshots))
+        self.assertEqual([int(notice.payload) for notice in listener.notifies], snapshots)
+
+    def test_a_listener_hears_the_lake_that_it_chose_whatever_lakes_come_later(self):
+        self.start()
+        before_all = self.listener()
+        dw = self.attach("dw")
+        self.assert_hears(before_all, [0])
+        of_only = self.listener()
+        sales = self.attach("sales")
+        sales.sql("; ".join(f"CREATE TABLE t{number} (a int)" for number in range(5)))
+        self.assertRaisesRegex(psycopg2.Error, "dw.*sales", self.listener)
+        self.server.varve("branch", "create", "b", "--metadata-schema=sales")
+        public = self.attach("public")
+        of_sales, of_branch, of_public = self.listener("sales"), self.listener("sales", "lake@b"), self.listener()
+        of_sales.cursor().execute("BEGIN; SET search_path = dw; LISTEN varve_snapshots; ROLLBACK")
+        public.sql("CREATE TABLE a (a int); CREATE TABLE b (a int); CREATE TABLE c (a int)")
+        self.attach("sales", "lake@b").sql("CREATE TABLE a (a int); CREATE TABLE b (a int)")
+        sales.sql("CREATE TABLE a (a int)")
+        dw.sql("CREATE TABLE a (a int)")
+        for listener, snapshots in ((before_all, [0, 1]), (of_only, [1]), (of_sales, [6]), (of_branch, [6, 7]),
+                                    (of_public, [1, 2, 3])):
+            self.assert_hears(listener, snapshots)
+
+    def test_a_view_reads_the_same_lake_after_pg_dump(self):
+        self.start("public", "dw")
+        names = "SELECT schema_name FROM {}ducklake_schema WHERE schema_id > 0"
+        views = {"dw.own": ("dw", names.format("current.")), "public.other": ("dw", names.format("CURRENT . ")),
+                 "state.found": ("current, dw", names.format("")), "dw.of_public": ("DEFAULT", names.format("current.")),
+                 "dw.made": ("dw", "SELECT * FROM varve.snapshots")}
+        for view, (path, query) in views.items():
+            self.change(f"CREATE VIEW {view} AS {query}", path)
+        self.change("CREATE VIEW plain AS SELECT 1 AS current", "dw")
+        dump = subprocess.check_output(["pg_dump", "--no-owner", self.server.conninfo()], text=True)
+        self.assertIn("CREATE VIEW dw.plain AS", dump)
+        with Server() as copy:
+            subprocess.run(["psql", "-Xq", "-vON_ERROR_STOP=1", copy.conninfo()], input=dump, text=True, check=True,
+                           stdout=subprocess.DEVNULL)
+            self.assertEqual([copy.sql(f"TABLE {view}") for view in views][:4],
+                             [[("of dw",)]] * 3 + [[("of public",)]])
+            self.assertIn("of dw", str(copy.sql("TABLE dw.made")))
 
     def test_a_grant_on_an_object_needs_the_choice_of_a_lake(self):
         self.start_with_ana("public", "dw")

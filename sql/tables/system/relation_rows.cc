@@ -10,6 +10,7 @@
 #include "sql/tables/system/system_relations.h"
 #include "sql/tables/system/system_rows.h"
 #include "sql/tables/system/system_types.h"
+#include "sql/values/array_text.h"
 
 namespace varve::sql {
 namespace {
@@ -58,6 +59,11 @@ void AddClass(const SystemSchema& schema, const SystemRelation& relation, const 
   // As in PostgreSQL it means "may have": whether a guard is needed takes a scan to tell.
   rows->Set("relhastriggers", is_table && GuardTriggerOn(relation.name) != nullptr);
   rows->Set("relhasindex", keys > 0);
+  if (!relation.option.empty()) {
+    std::string options;
+    AppendArray({.dimensions = {{.size = 1}}, .elements = {relation.option}}, &options);
+    rows->Set("reloptions", options);
+  }
   if (is_table) {
     rows->Set("relam", kHeap);
     rows->Set("relfilenode", relation.oid);

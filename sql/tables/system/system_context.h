@@ -78,6 +78,7 @@ struct SystemRelation {
   // In pg_type: of its rows, and of arrays of them. 0: the relation's own oid, and the one after.
   Oid row_type = 0;
   Oid row_array_type = 0;
+  std::string option;  // in reloptions, as NAME=VALUE; empty: none
 };
 
 class SystemSchema {

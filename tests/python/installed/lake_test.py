@@ -57,7 +57,7 @@ def test_an_unmerge_with_nothing_to_undo_warns(lake):
         with lake.branch("load") as load:
             insert(load)
     lake.run("unmerge", "load")
-    with pytest.warns(UserWarning, match="nothing was changed; 'varve restore' undoes earlier merges"):
+    with pytest.warns(UserWarning, match="nothing was changed.*use 'varve restore'"):
         lake.run("unmerge", "load")
     assert count(lake) == 101
 
@@ -282,8 +282,18 @@ def test_rows_keep_their_columns_and_digits(lake):
     assert {"relation": "ducklake_table", "added": 1, "ended": 0} in lake.run("undrop", "t")
 
 
+def test_a_flag_takes_a_list(lake):
+    lake.branch("b").duckdb().sql('CREATE TABLE a (i int); CREATE TABLE b (i int); CREATE TABLE "a,b" (i int);'
+                                  'CREATE TABLE c (i int)')
+    for names in [], [""], ["a,b"], ['"a', 'b"']:
+        with pytest.raises(varvelake.InvalidArgument, match="list of names"):
+            lake.run("merge", "b", only=names)
+    lake.run("merge", "b", only=['"a,b"', "c"])
+    assert {"a", "b", "a,b", "c"} & {name for name, in lake.duckdb().sql("SHOW TABLES").fetchall()} == {"a,b", "c"}
+
+
 def test_what_is_no_argument_is_refused(lake):
-    for call in lambda: lake.branch(None), lambda: lake.run("merge", "b", exclude=["t"]):
+    for call in lambda: lake.branch(None), lambda: lake.run("undrop", ["t"]):
         with pytest.raises(varvelake.InvalidArgument, match="expected a text"):
             call()
     with pytest.raises(varvelake.InvalidArgument, match="'varve export' in a shell"):

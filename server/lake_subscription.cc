@@ -1,0 +1,33 @@
+#include "server/lake_subscription.h"
+
+#include <cassert>
+
+#include "catalog/lake_choice.h"
+#include "sql/transaction/chosen_lake.h"
+
+namespace varve {
+
+LakeSubscription::LakeSubscription(std::shared_ptr<const sql::Database> database,
+                                   std::string search_path, std::string user)
+    : database_(std::move(database)),
+      search_path_(std::move(search_path)),
+      user_(std::move(user)),
+      schema_(database_ == nullptr ? std::nullopt : FindLake()) {}
+
+bool LakeSubscription::Covers(const Notification& snapshot) {
+  assert(snapshot.process == 0);
+  if (database_ == nullptr) return false;
+  if (!schema_.has_value()) schema_ = FindLake().value_or(snapshot.schema);
+  return schema_ == snapshot.schema;
+}
+
+std::optional<std::string> LakeSubscription::FindLake() const {
+  for (const sql::LakeChoice& choice :
+       {sql::LakeChoice{.search_path = search_path_, .user = user_}, sql::LakeChoice{}}) {
+    const absl::StatusOr<sql::LakeRef> lake = sql::ChooseLake(*database_, choice);
+    if (lake.ok() && HoldsLake(*(*lake)->catalog)) return (*lake)->schema;
+  }
+  return std::nullopt;
+}
+
+}  // namespace varve
