@@ -357,6 +357,8 @@ absl::Status Catalog::Commit(const CommitRequest& request) {
     RecordCommitter(&commit, actor);
     return absl::OkStatus();
   };
+  // A copy would hold on to what it releases, such as the commit turn.
+  if (request.on_written != nullptr) attributed.on_written = std::cref(request.on_written);
   const ActorScope for_others("");
   return state_->queue.Commit(attributed);
 }

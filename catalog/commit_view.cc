@@ -32,22 +32,32 @@ class RemovedReader {
       : state_(*state), rows_(*rows), cache_(*cache), few_(*state) {}
 
   // Valid until the next call.
-  absl::StatusOr<StoredVersion> Next(std::string_view key) {
-    if (!IsLargeChange(rows_.removed.size())) {
-      VARVE_ASSIGN_OR_RETURN(
-          const StoredVersion* const version,
-          few_.Find(*rows_.relation, HandleOfVersionKey(key), BeginOfVersionKey(key)));
-      if (version != nullptr) return *version;
-    } else {
-      if (!many_.has_value()) {
-        VARVE_ASSIGN_OR_RETURN(many_, cache_.Read(state_, rows_));
-      }
-      if (const auto found = many_->Next(key)) return found->version;
-    }
-    return absl::AbortedError("could not serialize access due to concurrent update");
+  absl::Status Next(std::string_view key, StoredVersion* version) {
+    if (!many_.has_value()) return NextWithoutCursor(key, version);
+    const std::optional<RemovedVersions::Found> found = many_->Next(key);
+    if (!found.has_value()) return Gone();
+    *version = found->version;
+    return absl::OkStatus();
   }
 
  private:
+  static absl::Status Gone() {
+    return absl::AbortedError("could not serialize access due to concurrent update");
+  }
+
+  absl::Status NextWithoutCursor(std::string_view key, StoredVersion* version) {
+    if (IsLargeChange(rows_.removed.size())) {
+      VARVE_ASSIGN_OR_RETURN(many_, cache_.Read(state_, rows_));
+      return Next(key, version);
+    }
+    VARVE_ASSIGN_OR_RETURN(
+        const StoredVersion* const stored,
+        few_.Find(*rows_.relation, HandleOfVersionKey(key), BeginOfVersionKey(key)));
+    if (stored == nullptr) return Gone();
+    *version = *stored;
+    return absl::OkStatus();
+  }
+
   const CatalogState& state_;
   const RowChanges::OfRelation& rows_;
   RemovedVersions& cache_;
@@ -177,10 +187,12 @@ absl::Status CommitView::ForEachChange(RelationId relation, ChangeVisitor visit)
     return absl::OkStatus();
   };
   std::vector<StoredVersion> written;
+  StoredVersion old;
   RemovedReader stored(before_.get(), changes, &transaction_->removed_versions());
   while (removed != changes->removed.end()) {
     if (added == changes->added.end()) {  // no row is left that could be its successor
-      VARVE_ASSIGN_OR_RETURN(const StoredVersion old, stored.Next(removed++->first));
+      VARVE_RETURN_IF_ERROR(stored.Next(removed->first, &old));
+      ++removed;
       VARVE_RETURN_IF_ERROR(before.Outcome(visit(&before.Reset(old), nullptr)));
       continue;
     }
@@ -192,7 +204,7 @@ absl::Status CommitView::ForEachChange(RelationId relation, ChangeVisitor visit)
       if (added->second.is_there()) written.push_back(AsVersion(*added));
     }
     for (; removed != changes->removed.end() && removed->first.starts_with(handle); ++removed) {
-      VARVE_ASSIGN_OR_RETURN(const StoredVersion old, stored.Next(removed->first));
+      VARVE_RETURN_IF_ERROR(stored.Next(removed->first, &old));
       const std::optional<StoredVersion> next = TakeSuccessor(old, &written);
       if (next && next->end == old.end && next->payload == old.payload) continue;
       const absl::Status status = visit(&before.Reset(old), next ? &after.Reset(*next) : nullptr);

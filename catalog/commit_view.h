@@ -63,8 +63,9 @@ class VisitedRow {
       : view_(view), relation_(std::move(relation)) {}
   const VisitedRow& Reset(const StoredVersion& version);
   // The error of decoding, which explains whatever the visitor concluded; else `visited`.
-  absl::Status Outcome(const absl::Status& visited) const {
-    return status_.ok() ? visited : status_;
+  absl::Status Outcome(absl::Status visited) const {
+    if (!status_.ok()) return status_;
+    return visited;
   }
 
   const CommitView* view_;

@@ -10,6 +10,7 @@
 #include "base/key_codec.h"
 #include "base/status.h"
 #include "catalog/change_feed.h"
+#include "catalog/replacements.h"
 #include "relations/handle.h"
 #include "store/change_record.h"
 #include "store/version_seeker.h"
@@ -19,13 +20,8 @@
 namespace varve {
 namespace {
 
-struct RemovedEntry {
-  SnapshotId begin = 0;
-  SnapshotId end = kNoEnd;
-  Csn csn = 0;
-  uint32_t payload_bytes = 0;
-  bool follows_last = false;
-};
+constexpr size_t kCompressedTogether = size_t{1} << 20;
+constexpr int kFastCompression = 1;
 
 // Whether a later commit has written between the first and the last removed version.
 absl::StatusOr<bool> HasChangeAmongRemoved(const CatalogState& state, Csn since,
@@ -44,11 +40,12 @@ absl::StatusOr<bool> HasChangeAmongRemoved(const CatalogState& state, Csn since,
 
 const char* CopyRemoved(const StoredVersion& version, bool follows_last,
                         ArenaAllocator<char>* arena) {
-  const RemovedEntry entry = {.begin = version.begin,
-                              .end = version.end,
-                              .csn = version.csn,
-                              .payload_bytes = static_cast<uint32_t>(version.payload.size()),
-                              .follows_last = follows_last};
+  const RemovedVersions::Header entry = {
+      .begin = version.begin,
+      .end = version.end,
+      .csn = version.csn,
+      .payload_bytes = static_cast<uint32_t>(version.payload.size()),
+      .follows_last = follows_last};
   char* const bytes = arena->allocate(sizeof(entry) + entry.payload_bytes);
   std::memcpy(bytes, &entry, sizeof(entry));
   version.payload.copy(bytes + sizeof(entry), entry.payload_bytes);
@@ -99,18 +96,27 @@ absl::StatusOr<std::shared_ptr<const RemovedVersions::Entries>> ReadAllRemoved(
 
 }  // namespace
 
-std::optional<RemovedVersions::Found> RemovedVersions::Cursor::Next(std::string_view key) {
-  assert(next_ != entries_->end());
-  const char* const bytes = *next_++;
-  if (bytes == nullptr) return std::nullopt;
-  RemovedEntry entry;
-  std::memcpy(&entry, bytes, sizeof(entry));
-  return Found{.version = {.handle = HandleOfVersionKey(key),
-                           .begin = entry.begin,
-                           .end = entry.end,
-                           .csn = entry.csn,
-                           .payload = {bytes + sizeof(entry), entry.payload_bytes}},
-               .follows_last = entry.follows_last};
+void RemovedVersions::Builder::Add(const StoredVersion& version, bool follows_last) {
+  entries_.push_back(CopyRemoved(version, follows_last, &arena_));
+  AppendErasedVersion(version, &pending_);
+  if (pending_.size() >= kCompressedTogether) CompressPending();
+}
+
+void RemovedVersions::Builder::CompressPending() {
+  Compressor compressor(kFastCompression);
+  AppendCompressedVersions(pending_, &compressor, &compressed_);
+  pending_.clear();
+}
+
+void RemovedVersions::Adopt(const RowChanges::OfRelation& rows, Csn read_at, Builder versions) {
+  assert(versions.entries_.size() == rows.removed.size());
+  versions.CompressPending();
+  std::string compressed = std::move(versions.compressed_);
+  const auto owner = std::make_shared<const Builder>(std::move(versions));
+  copies_[rows.relation->id] = {.read_at = read_at,
+                                .edition = rows.removed.edition(),
+                                .entries = {owner, &owner->entries_},
+                                .compressed = std::move(compressed)};
 }
 
 absl::StatusOr<RemovedVersions::Cursor> RemovedVersions::Read(const CatalogState& state,
@@ -129,6 +135,16 @@ absl::StatusOr<RemovedVersions::Cursor> RemovedVersions::Read(const CatalogState
   VARVE_ASSIGN_OR_RETURN(auto entries, ReadAllRemoved(state, rows));
   copy = {.read_at = state.csn, .edition = rows.removed.edition(), .entries = std::move(entries)};
   return Cursor(copy.entries);
+}
+
+absl::StatusOr<std::string> RemovedVersions::TakeCompressed(const CatalogState& state,
+                                                            const RowChanges::OfRelation& rows) {
+  const auto copy = copies_.find(rows.relation->id);
+  if (copy == copies_.end() || rows.removed.empty() || rows.emptied != RowChanges::kNever) {
+    return "";
+  }
+  VARVE_RETURN_IF_ERROR(Read(state, rows).status());  // which replaces an outdated copy
+  return std::exchange(copy->second.compressed, {});
 }
 
 absl::StatusOr<std::vector<HandleRange>> RemovedVersions::FindLiveRuns(

@@ -65,6 +65,21 @@ absl::StatusOr<RelationRef> RelationOfErased(const RelationDirectory& relations,
   return builtin;
 }
 
+absl::Status DecompressVersions(proto::ErasedRelation* erased) {
+  Decompressor decompressor;
+  proto::ErasedRelation part;
+  for (const proto::CompressedVersions& compressed : erased->compressed()) {
+    VARVE_ASSIGN_OR_RETURN(const std::string_view plain,
+                           decompressor.Decompress(compressed.frame(), compressed.size()));
+    if (!part.ParseFromArray(plain.data(), static_cast<int>(plain.size()))) {
+      return MalformedReplacement();
+    }
+    erased->mutable_versions()->MergeFrom(part.versions());
+  }
+  erased->clear_compressed();
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void PutReplacement(Commit* commit, const proto::Replacement& replacement,
@@ -111,7 +126,13 @@ absl::StatusOr<proto::ErasedRows> ReadErasedRows(const StoreSnapshot& store,
         StrCat("the rows of replaced files of table ", replacement.table_id(), " are gone"));
   }
   proto::ErasedRows rows;
-  if (!rows.ParseFromString(*bytes)) return MalformedReplacement();
+  const size_t start = bytes->starts_with(kCompressedRowsMark) ? 1 : 0;
+  if (!rows.ParseFromArray(bytes->data() + start, static_cast<int>(bytes->size() - start))) {
+    return MalformedReplacement();
+  }
+  for (proto::ErasedRelation& relation : *rows.mutable_relations()) {
+    VARVE_RETURN_IF_ERROR(DecompressVersions(&relation));
+  }
   return rows;
 }
 
@@ -146,6 +167,18 @@ void AppendErasedVersion(const StoredVersion& version, std::string* erased) {
   put(Version::kBeginFieldNumber, kVarint, version.begin);
   put(Version::kEndFieldNumber, kVarint, version.end);
   put(Version::kPayloadFieldNumber, kLengthDelimited, version.payload.size(), version.payload);
+}
+
+void AppendCompressedVersions(std::string_view versions, Compressor* compressor,
+                              std::string* erased) {
+  proto::ErasedRelation part;
+  proto::CompressedVersions& compressed = *part.add_compressed();
+  compressed.set_size(versions.size());
+  if (compressor->Compress(versions, versions.size(), compressed.mutable_frame())) {
+    part.AppendToString(erased);
+  } else {
+    erased->append(versions);
+  }
 }
 
 void AddErasedVersion(const StoredVersion& version, proto::ErasedRelation* erased) {

@@ -17,16 +17,22 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/row.h"
 #include "catalog/commit.h"
 #include "catalog/replacements.pb.h"
+#include "columnar/encoding/compression.h"
 #include "relations/relation_directory.h"
 #include "store/store_format.h"
 
 namespace varve {
+
+// Precedes serialized rows that have compressed versions. It is no protobuf tag, so release 0.4,
+// which would overlook those, refuses the rows.
+inline constexpr char kCompressedRowsMark = '\0';
 
 // Requires: the replacement has a replacing file.
 void PutReplacement(Commit* commit, const proto::Replacement& replacement,
@@ -45,7 +51,7 @@ absl::StatusOr<std::vector<proto::Replacement>> ReadReplacements(const StoreSnap
 absl::StatusOr<std::vector<proto::Replacement>> ReadReplacementsAfter(const StoreSnapshot& store,
                                                                       int64_t table,
                                                                       SnapshotId snapshot);
-// NotFound: the replacement has been dropped.
+// No version of the result is compressed. NotFound: the replacement has been dropped.
 absl::StatusOr<proto::ErasedRows> ReadErasedRows(const StoreSnapshot& store,
                                                  const proto::Replacement& replacement);
 
@@ -54,6 +60,9 @@ proto::ErasedRelation DescribeErased(const RelationSchema& relation);
 void AddErasedVersion(const StoredVersion& version, proto::ErasedRelation* erased);
 // The same for a serialized entry, since a flush may have millions.
 void AppendErasedVersion(const StoredVersion& version, std::string* erased);
+// Appends what AppendErasedVersion has written to a serialized entry, compressed where that helps.
+void AppendCompressedVersions(std::string_view versions, Compressor* compressor,
+                              std::string* erased);
 absl::StatusOr<proto::ErasedRelation> EncodeErasedRows(const RelationSchema& relation,
                                                        std::span<const Row> rows);
 

@@ -1,6 +1,7 @@
 #include "catalog/row_changes.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <utility>
 
@@ -37,6 +38,10 @@ uint64_t BytesOfRemoved(std::string_view key) {
 }
 
 }  // namespace
+
+uint64_t RowChanges::BytesToRemove(uint64_t versions) {
+  return versions * BytesOfRemoved("");
+}
 
 bool RowChanges::IsOwnName(const RelationSchema& relation, std::string_view name) {
   std::string_view ordinal = name.substr(HandleWithoutOrdinal(relation, name).size());
@@ -144,6 +149,18 @@ bool RowChanges::Remove(const RelationRef& relation, std::string_view name, Snap
   return inserted;
 }
 
+void RowChanges::RemoveAll(const RelationRef& relation, VersionMap<RemovedVersion> versions,
+                           Csn csn) {
+  OfRelation* const rows = Open(relation);
+  assert(rows->empty());
+  rows->removed.Take(std::move(versions), [&](std::string_view key) {
+    bytes_ += BytesOfRemoved(key);
+    return RemovedVersion{.removed = next_change_, .seen = csn};
+  });
+  undo_.push_back({.change = next_change_, .rows = rows, .kind = Kind::kRemoveAll});
+  next_change_ += rows->removed.size();  // callers size a commit by this number
+}
+
 void RowChanges::NoteRemoval(OfRelation* rows, std::string_view key) {
   const bool continues = !undo_.empty() && undo_.back().kind == Kind::kRemoveVersion &&
                          undo_.back().rows == rows &&
@@ -196,6 +213,10 @@ void RowChanges::UndoFrom(uint64_t change) {
         Count(undo.rows, undo.added->first, 1);
         break;
       case Kind::kRemoveVersion: UndoRemovals(change, &undo); break;
+      case Kind::kRemoveAll:
+        for (const auto& [key, version] : undo.rows->removed) bytes_ -= BytesOfRemoved(key);
+        undo.rows->removed.Clear();
+        break;
       case Kind::kEmpty: undo.rows->emptied = kNever; break;
     }
   }

@@ -78,6 +78,8 @@ class RowChanges {
   bool empty() const;
   // About how much memory the changes take.
   uint64_t bytes() const { return bytes_; }
+  // What the removal of so many versions adds to that, at least.
+  static uint64_t BytesToRemove(uint64_t versions);
 
   // `handle` without ordinal.
   void Add(const RelationRef& relation, std::string_view handle, SnapshotInterval interval,
@@ -85,6 +87,8 @@ class RowChanges {
   // Removes the row or version of this name (RowVersion). `csn`: of the base, if it is one of its
   // versions. false: it was removed before.
   bool Remove(const RelationRef& relation, std::string_view name, SnapshotId begin, Csn csn);
+  // The same for versions of the base, by their keys. Requires: the relation has no changes.
+  void RemoveAll(const RelationRef& relation, VersionMap<RemovedVersion> versions, Csn csn);
   // Removes all of them. `csn`: of the base.
   void Empty(const RelationRef& relation, Csn csn);
 
@@ -95,7 +99,7 @@ class RowChanges {
   static bool IsOwnName(const RelationSchema& relation, std::string_view name);
 
  private:
-  enum class Kind : uint8_t { kAdd, kRemoveOwn, kRemoveVersion, kEmpty };
+  enum class Kind : uint8_t { kAdd, kRemoveOwn, kRemoveVersion, kRemoveAll, kEmpty };
   struct Undo {
     uint64_t change = 0;
     OfRelation* rows = nullptr;

@@ -51,6 +51,7 @@ struct AuditEntry;
 class Commit;
 class CommitView;
 class ConflictHistory;
+class PreparedErasure;
 class Publication;
 struct RelationEdits;
 class RemovedVersions;
@@ -186,6 +187,11 @@ class RowTransaction {
                       std::span<const Datum> row);
   // NotFound as for Update.
   absl::Status Delete(const RelationRef& relation, const RowVersion& version);
+  // Deletes its versions. Requires: it is valid for the base, and the transaction's changes
+  // of the relation are none, or equal to it.
+  absl::Status Erase(const RelationRef& relation, PreparedErasure erasure);
+  // Does ahead what a commit that removes so many versions needs of the row store.
+  absl::Status PrepareToRemove(size_t versions) const;
 
   // --- Ranges (range_end.h) ---
 

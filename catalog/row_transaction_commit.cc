@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <limits>
 #include <optional>
 #include <string>
@@ -24,6 +25,7 @@
 #include "catalog/retraction_guard.h"
 #include "catalog/row_transaction_state.h"
 #include "relations/handle.h"
+#include "store/bulk_writes.h"
 #include "store/version_cursor.h"
 #include "tiers/large_change.h"
 #include "tiers/memory_format.h"
@@ -45,6 +47,18 @@ size_t CountRemoved(const RowChanges& rows) {
     count += changes.removed.size();
   }
   return count;
+}
+
+// Whether a memtable has a key between the first and the last of many removed versions.
+bool RemovesFromMemtable(const RowStore& store, const RowChanges::OfRelation& rows) {
+  if (!IsLargeChange(rows.removed.size())) return false;
+  const auto key_of = [&](const auto& removed) {
+    return LiveKey(rows.relation->id, HandleOfVersionKey(removed.first));
+  };
+  const std::string first = key_of(*rows.removed.begin());
+  const std::string end = PrefixSuccessor(key_of(*std::prev(rows.removed.end())));
+  return HasKeysInMemtable(store, store.family(Family::kLive), first, end) ||
+         HasKeysInMemtable(store, store.family(Family::kEnded), first, end);
 }
 
 bool AddsMany(const RowChanges::OfRelation& rows) {
@@ -107,6 +121,15 @@ class RowTransactionCommit {
     bool IsAsSeen() const { return found.has_value() && found->version.csn <= seen; }
   };
 
+  // Advances the cursor, if there is one.
+  static Removed RemovedAt(const VersionMap<RowChanges::RemovedVersion>::Entries::value_type& entry,
+                           std::optional<RemovedVersions::Cursor>* stored) {
+    return {.name = HandleOfVersionKey(entry.first),
+            .begin = BeginOfVersionKey(entry.first),
+            .seen = entry.second.seen,
+            .found = stored->has_value() ? (*stored)->Next(entry.first) : std::nullopt};
+  }
+
   bool IsEmptied(RelationId relation) const {
     const RowChanges::OfRelation* const rows = state_.rows.Find(relation);
     return rows != nullptr && rows->emptied != RowChanges::kNever;
@@ -131,8 +154,8 @@ class RowTransactionCommit {
   absl::Status ChangeRelations();
   absl::Status ApplyRelation(RowChanges::OfRelation* rows);
   absl::Status ApplyHandle(const RelationRef& relation, std::string_view handle);
-  // Where nothing is added under the handle.
-  absl::Status EraseRemoved(const RelationSchema& relation, std::string_view handle);
+  // Where nothing is added under its handle.
+  absl::Status EraseRemoved(const RelationSchema& relation, const Removed& removed);
   // Whether the one version of a declared key is updated and keeps its begin, in a large commit.
   bool UpdatesKey(const RelationSchema& relation, std::string_view handle) const;
   // Whether such an update does nothing but end a live version at a snapshot of the lake.
@@ -253,6 +276,12 @@ absl::Status RowTransactionCommit::ApplyRelation(RowChanges::OfRelation* rows) {
     if (added == rows->added.end() && removed == rows->removed.end()) {
       return absl::OkStatus();
     }
+    if (added == rows->added.end() && stored.has_value() && relation->dynamic) {
+      for (const auto end = rows->removed.end(); removed != end; ++removed) {
+        VARVE_RETURN_IF_ERROR(EraseRemoved(*relation, RemovedAt(*removed, &stored)));
+      }
+      return absl::OkStatus();
+    }
     // No handle without its ordinal is a prefix of another.
     const bool is_added_first = removed == rows->removed.end() ||
                                 (added != rows->added.end() && added->first < removed->first);
@@ -267,10 +296,7 @@ absl::Status RowTransactionCommit::ApplyRelation(RowChanges::OfRelation* rows) {
     }
     removed_.clear();
     for (; removed != rows->removed.end() && removed->first.starts_with(handle); ++removed) {
-      removed_.push_back({.name = HandleOfVersionKey(removed->first),
-                          .begin = BeginOfVersionKey(removed->first),
-                          .seen = removed->second.seen,
-                          .found = stored ? stored->Next(removed->first) : std::nullopt});
+      removed_.push_back(RemovedAt(*removed, &stored));
     }
     if (AddsMany(*rows) && OnlyInsertsOne()) {
       const AddedRow& row = *added_.front();
@@ -379,15 +405,11 @@ absl::Status RowTransactionCommit::ApplyRemoved(VersionGroup* group) {
 }
 
 absl::Status RowTransactionCommit::EraseRemoved(const RelationSchema& relation,
-                                                std::string_view handle) {
-  for (const Removed& removed : removed_) {
-    if (!removed.IsAsSeen()) {
-      return ConcurrentUpdate(relation, handle);
-    }
-    VARVE_RETURN_IF_ERROR(
-        commit_.EraseFound(relation, removed.found->version, FollowsLastDeleted(*removed.found)));
+                                                const Removed& removed) {
+  if (!removed.IsAsSeen()) {
+    return ConcurrentUpdate(relation, HandleWithoutOrdinal(relation, removed.name));
   }
-  return absl::OkStatus();
+  return commit_.EraseFound(relation, removed.found->version, FollowsLastDeleted(*removed.found));
 }
 
 absl::Status RowTransactionCommit::ApplyHandle(const RelationRef& relation,
@@ -398,7 +420,8 @@ absl::Status RowTransactionCommit::ApplyHandle(const RelationRef& relation,
   }
   // The commit checks a change of metadata in its group.
   if (stored_ != nullptr && added_.empty() && relation->id != kMetadata) {
-    return EraseRemoved(*relation, handle);
+    for (const Removed& removed : removed_) VARVE_RETURN_IF_ERROR(EraseRemoved(*relation, removed));
+    return absl::OkStatus();
   }
   if (UpdatesKey(*relation, handle)) {
     const Removed& old = removed_.front();
@@ -469,6 +492,12 @@ absl::Status RunCommitChecks(const RowTransaction* transaction,
 
 }  // namespace
 
+absl::Status RowTransaction::PrepareToRemove(size_t versions) const {
+  return versions >= kRemovedWorthFlushing && base().state()->ref == nullptr
+             ? state_->catalog->store().Flush()
+             : absl::OkStatus();
+}
+
 absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
     const RowTransaction* self, std::function<void()> on_written, Publication* publication) {
   Result result = {.csn = base.csn(), .last_snapshot = LastSnapshot().value_or(0)};
@@ -488,8 +517,11 @@ absl::StatusOr<RowTransaction::Result> RowTransaction::State::Commit(
   // Its versions are read before the commit lock, and erased without a look at their handles.
   const bool is_large = IsLargeChange(removed);
   if (is_large) {
-    if (removed >= kRemovedWorthFlushing && base.state()->ref == nullptr) {
-      VARVE_RETURN_IF_ERROR(catalog->store().Flush());
+    if (base.state()->ref == nullptr &&
+        std::ranges::any_of(rows.relations(), [&](const auto& entry) {
+          return RemovesFromMemtable(catalog->store(), entry.second);
+        })) {
+      VARVE_RETURN_IF_ERROR(self->PrepareToRemove(removed));
     }
     const ReadView latest = catalog->Written();
     for (const auto& [id, changes] : rows.relations()) {

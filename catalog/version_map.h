@@ -5,6 +5,7 @@
 // after Erase; iterators last until the next change.
 #pragma once
 
+#include <cassert>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -64,7 +65,23 @@ class VersionMap {
     return {entries_.insert(place, {key, value}), true};
   }
 
+  // Takes the entries of `other`, and gives each the value that `value_of` returns for its key, in
+  // key order. Requires: this map is empty.
+  template <typename ValueOf>
+  void Take(VersionMap other, ValueOf value_of) {
+    assert(empty());
+    std::swap(arena_, other.arena_);
+    entries_.swap(other.entries_);  // an assignment would copy them into this arena
+    highest_ = other.highest_;
+    ++edition_;
+    for (auto& [key, value] : entries_) value = value_of(key);
+  }
+
   void Erase(std::string_view key) { edition_ += entries_.erase(key); }
+  void Clear() {
+    entries_.clear();
+    ++edition_;
+  }
 
  private:
   typename Entries::allocator_type arena_;

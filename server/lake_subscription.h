@@ -35,6 +35,9 @@ class LakeSubscription final : public SnapshotSubscription {
   const std::string search_path_;
   const std::string user_;
   std::optional<std::string> schema_;
+  // A new schema is announced from its start, also the snapshots that precede the LISTEN.
+  std::weak_ptr<Catalog> first_catalog_;
+  SnapshotId last_before_ = 0;
   std::shared_ptr<void> watch_;
 };
 

@@ -21,6 +21,7 @@
 #include "lake/commit/writer_gate.h"
 #include "sql/commit_receipt.h"
 #include "sql/cursor.h"
+#include "sql/dml/flushed_rows.h"
 #include "sql/dml/running_statement.h"
 #include "sql/locks/session_locks.h"
 #include "sql/names/session_names.h"
@@ -93,6 +94,7 @@ struct SessionState {
   bool is_standby = false;  // as the database was when the transaction began
   CommitRaces races;
   SessionTransaction::ClientBases lost_bases;  // between a lost race and the end of its retries
+  FlushedRows flushed_rows;                    // likewise
   GatePasses gates;
   CommitReceipt receipt;
   // A turn that was waited for before the statement that takes it.

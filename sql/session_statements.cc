@@ -233,7 +233,8 @@ Running SessionImplementation::Modify(const PgQuery__Node& node,
   const ModificationContext context{.statement = scope->context,
                                     .names = *scope->names,
                                     .parameter_types = scope->statement->parameters(),
-                                    .parameters = &scope->parameters};
+                                    .parameters = &scope->parameters,
+                                    .flushed_rows = &state_.flushed_rows};
   const bool is_insert = node.node_case == PG_QUERY__NODE__NODE_INSERT_STMT;
   const bool is_update = node.node_case == PG_QUERY__NODE__NODE_UPDATE_STMT;
   VARVE_ASSIGN_OR_RETURN(Modification result, is_insert   ? RunInsert(*node.insert_stmt, context)

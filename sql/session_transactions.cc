@@ -179,6 +179,7 @@ absl::Status SessionState::Commit() {
     races.NoteWon(is_wanted);
     lost_bases.clear();
   }
+  if (lost_bases.empty()) flushed_rows.Clear();
   gates.NoteEnd(/*will_retry=*/!lost_bases.empty());
   settings.EndTransaction(/*committed=*/true);
   for (auto it = temporary.begin(); it != temporary.end();) {
@@ -243,6 +244,7 @@ void SessionState::Rollback() {
   transaction.reset();
   is_block = false;
   is_failed = false;
+  if (lost_bases.empty()) flushed_rows.Clear();
   gates.NoteEnd(/*will_retry=*/!lost_bases.empty());
   settings.EndTransaction(/*committed=*/false);
 }

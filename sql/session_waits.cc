@@ -130,10 +130,16 @@ std::unique_ptr<Wait> SessionImplementation::WaitBefore(const Statement& stateme
     const auto found = state_.transaction->lakes().find(lake->schema);
     return found == state_.transaction->lakes().end() ? nullptr : found->second.get();
   }();
+  const bool adds_snapshot = target != nullptr && TextOf(target->relname) == "ducklake_snapshot";
+  // A retry has the turn already, and would lose it meanwhile. The DELETE reports any error.
+  if (adds_snapshot && open != nullptr && !state_.races.is_retrying()) {
+    const SyntaxTree& message = *static_cast<const ParsedStatement&>(statement).tree();
+    const SessionNames names(&state_.names, state_.transaction.get(), &message);
+    state_.flushed_rows.ReadAhead(message, names).IgnoreError();
+  }
   const bool writes_snapshot =
-      target != nullptr && TextOf(target->relname) == "ducklake_snapshot" &&
-      (open == nullptr || ((open->turn == nullptr || open->turn->IsOver()) &&
-                           !HasLostRace(*state_.transaction, *open)));
+      adds_snapshot && (open == nullptr || ((open->turn == nullptr || open->turn->IsOver()) &&
+                                            !HasLostRace(*state_.transaction, *open)));
   const absl::Duration reading = std::max(state_.races.reading_turn(), CommitTurn::kLongestReading);
   const bool reads_first =
       (open == nullptr && state_.races.reading_turn() > absl::ZeroDuration() &&

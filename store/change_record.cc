@@ -72,28 +72,34 @@ bool ReadRecord(std::string_view* in, ChangeRecord* record) {
   return !has_before || ReadPreImage(in, record);
 }
 
+// PutVarint64, without a call for each number: a record's are mostly a byte or two.
+void AppendNumber(std::string* out, uint64_t number) {
+  for (; number >= 0x80; number >>= 7) out->push_back(static_cast<char>(number | 0x80));
+  out->push_back(static_cast<char>(number));
+}
+
 void AppendHead(ChangeKind kind, bool has_before, std::string_view handle, SnapshotId begin,
                 std::string* out) {
   out->push_back(static_cast<char>(static_cast<uint8_t>(kind) | (has_before ? kHasPreImage : 0)));
-  PutVarint64(out, handle.size());
+  AppendNumber(out, handle.size());
   out->append(handle);
-  PutVarint64(out, begin);
+  AppendNumber(out, begin);
 }
 
 void AppendEnd(SnapshotId end, std::string* out) {
-  PutVarint64(out, end == kNoEnd ? 0 : end + 1);
+  AppendNumber(out, end == kNoEnd ? 0 : end + 1);
 }
 
 // `image`: nullopt for an erasure.
 void AppendPreImage(const PreImage& before, std::optional<std::string_view> image,
                     std::string* out) {
-  PutVarint64(out, before.csn);
+  AppendNumber(out, before.csn);
   AppendEnd(before.end, out);
   if (image == before.payload) {
-    PutVarint64(out, 0);
+    AppendNumber(out, 0);
     return;
   }
-  PutVarint64(out, before.payload.size() + 1);
+  AppendNumber(out, before.payload.size() + 1);
   out->append(before.payload);
 }
 
@@ -101,7 +107,7 @@ void AppendImageRecord(ChangeKind kind, std::string_view handle, const SnapshotI
                        std::string_view payload, const PreImage* before, std::string* out) {
   AppendHead(kind, before != nullptr, handle, interval.begin, out);
   AppendEnd(interval.end, out);
-  PutVarint64(out, payload.size());
+  AppendNumber(out, payload.size());
   out->append(payload);
   if (before != nullptr) {
     AppendPreImage(*before, payload, out);

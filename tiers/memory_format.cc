@@ -38,14 +38,6 @@ void AppendVersionKey(std::string_view handle, SnapshotId begin, std::string* ou
   PutBigEndian(out, begin);
 }
 
-std::string_view HandleOfVersionKey(std::string_view key) {
-  return key.substr(0, key.size() - sizeof(SnapshotId));
-}
-
-SnapshotId BeginOfVersionKey(std::string_view key) {
-  return LoadBigEndian<SnapshotId>(key.data() + key.size() - sizeof(SnapshotId));
-}
-
 MemoryFormat::MemoryFormat(RelationRef relation)
     : relation_(std::move(relation)),
       cell_of_column_(relation_->columns.num_columns()),

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "base/coding.h"
 #include "base/datum.h"
 #include "base/schema.h"
 #include "mvcc/visibility.h"
@@ -30,8 +31,12 @@ namespace varve {
 
 void AppendVersionKey(std::string_view handle, SnapshotId begin, std::string* out);
 // Require: a version's key.
-std::string_view HandleOfVersionKey(std::string_view key);
-SnapshotId BeginOfVersionKey(std::string_view key);
+inline std::string_view HandleOfVersionKey(std::string_view key) {
+  return key.substr(0, key.size() - sizeof(SnapshotId));
+}
+inline SnapshotId BeginOfVersionKey(std::string_view key) {
+  return LoadBigEndian<SnapshotId>(key.data() + key.size() - sizeof(SnapshotId));
+}
 
 // --- Cells ---
 

@@ -128,6 +128,8 @@ class RowIdSeparator {
     }));
     if (table->flushed.empty()) return absl::OkStatus();
     std::vector<int64_t> ids;
+    if (const auto* changes = rows_.row_changes().Find(relation))
+      ids.reserve(changes->removed.size());
     VARVE_RETURN_IF_ERROR(commit_.ForEachRemovedKey(relation, [&](const VisitedRow& row) {
       ids.push_back(row.Key(0));
       return absl::OkStatus();

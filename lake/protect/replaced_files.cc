@@ -12,6 +12,7 @@
 #include "base/coding.h"
 #include "base/status.h"
 #include "catalog/commit_view.h"
+#include "catalog/removed_versions.h"
 #include "catalog/replacements.h"
 #include "lake/files/lake_storage.h"
 #include "lake/protect/erased_rows.h"
@@ -32,9 +33,9 @@ proto::FileName NameOfFile(const VisitedRow& file) {
 }
 
 // A proto::ErasedRows of serialized relations, in the buffer of the largest.
-std::string JoinErasedRelations(std::map<RelationId, std::string> relations) {
+std::string JoinErasedRelations(std::map<RelationId, std::string> relations, bool is_compressed) {
   constexpr int kLengthDelimited = 2;
-  std::string joined;
+  std::string joined(is_compressed ? 1 : 0, kCompressedRowsMark);
   for (auto& [id, relation] : relations) {
     PutVarint64(&joined, proto::ErasedRows::kRelationsFieldNumber << 3 | kLengthDelimited);
     PutVarint64(&joined, relation.size());
@@ -52,6 +53,7 @@ struct ReplacementDraft {
   // Rows of the replacing data files less the erased ones; modulo 2^64, as clients choose them.
   uint64_t surplus = 0;
   bool has_reusable_name = false;  // an added file may be another one by the time it is needed
+  bool is_compressed = false;
 
   std::string& Of(const RelationSchema& relation) {
     std::string& rows = erased[relation.id];
@@ -72,6 +74,14 @@ struct ReplacementDraft {
     if (relation.id == kDataFile || relation.id == kDeleteFile) {
       *replacement.add_replaced() = NameOfFile(row);
     }
+  }
+  // All erased rows of an inlined table.
+  void AddCompressed(const RelationSchema& relation, std::string versions, size_t count) {
+    std::string& rows = Of(relation);
+    rows = std::move(versions.append(rows));
+    replacement.set_has_inlined_rows(true);
+    surplus -= count;
+    is_compressed = true;
   }
 };
 
@@ -140,7 +150,18 @@ class ReplacementFinder {
     }
     const std::optional<InlinedName> inlined = ParseInlinedName(relation.name);
     if (!inlined.has_value() || !relation.begin_column.has_value()) return absl::OkStatus();
-    const size_t expected = commit_.transaction().row_changes().Find(relation.id)->removed.size();
+    const RowChanges::OfRelation& changes = *commit_.transaction().row_changes().Find(relation.id);
+    const size_t expected = changes.removed.size();
+    const auto draft = of_rows_.find(inlined->table_id);
+    if (!inlined->has_deletes() && changes.added.empty() && draft != of_rows_.end()) {
+      VARVE_ASSIGN_OR_RETURN(
+          std::string compressed,
+          commit_.transaction().removed_versions().TakeCompressed(*commit_.before(), changes));
+      if (!compressed.empty()) {
+        draft->second.AddCompressed(relation, std::move(compressed), expected);
+        return absl::OkStatus();
+      }
+    }
     return for_each([&](const VisitedRow& row) {
       if (inlined->has_deletes()) {
         AddPart(inlined->table_id, row.Key(0), row);
@@ -199,7 +220,8 @@ class ReplacementFinder {
         std::ranges::min_element(replacement.replacing(), {}, &proto::FileName::begin)->begin());
     replacement.set_last_snapshot(last_);
     replacement.set_time(absl::ToUnixMicros(absl::Now()));
-    finished->emplace_back(std::move(replacement), JoinErasedRelations(std::move(draft->erased)));
+    finished->emplace_back(std::move(replacement),
+                           JoinErasedRelations(std::move(draft->erased), draft->is_compressed));
   }
 
   const CommitView commit_;

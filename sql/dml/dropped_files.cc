@@ -14,11 +14,6 @@
 namespace varve::sql {
 namespace {
 
-bool IsBareColumn(const PgQuery__Node* node, std::string_view name) {
-  return node != nullptr && node->node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&
-         node->column_ref->n_fields == 1 && StringOf(node->column_ref->fields[0]) == name;
-}
-
 std::optional<int64_t> ConstantId(const PgQuery__Node& node, const ParameterValues& parameters) {
   Constant constant;
   const bool is_id = ReadConstant(node, parameters, &constant) &&

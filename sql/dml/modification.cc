@@ -16,6 +16,7 @@
 #include "sql/dml/changed_rows.h"
 #include "sql/dml/dropped_files.h"
 #include "sql/dml/file_removals.h"
+#include "sql/dml/flushed_rows.h"
 #include "sql/dml/late_reads.h"
 #include "sql/dml/returning.h"
 #include "sql/dml/values_join.h"
@@ -460,6 +461,11 @@ absl::StatusOr<Modification> RunDelete(const PgQuery__DeleteStmt& deletion,
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<WritableTable> table,
                          context.names.FindWritable(*deletion.relation));
   VARVE_RETURN_IF_ERROR(table->CheckWritable());
+  if (context.flushed_rows != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(const std::optional<uint64_t> erased,
+                           context.flushed_rows->Erase(deletion, *table));
+    if (erased.has_value()) return Modification{.rows = static_cast<int64_t>(*erased)};
+  }
   FoundRows found;
   VARVE_RETURN_IF_ERROR(RowFinder(*deletion.relation, *table, context)
                             .Find(ListOf(deletion.n_using_clause, deletion.using_clause),

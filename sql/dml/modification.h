@@ -20,6 +20,8 @@
 
 namespace varve::sql {
 
+class FlushedRows;
+
 struct Modification {
   int64_t rows = 0;
   // RETURNING; empty without.
@@ -33,6 +35,7 @@ struct ModificationContext {
   std::span<const Oid> parameter_types;
   // The values of parameters; nullptr: the statement is only described.
   const Row* parameters = nullptr;
+  FlushedRows* flushed_rows = nullptr;  // null: a flush deletes row by row
 };
 
 absl::StatusOr<Modification> RunInsert(const PgQuery__InsertStmt& insert,

@@ -70,4 +70,10 @@ inline std::vector<const PgQuery__Node*> ConjunctsOf(const PgQuery__Node* condit
   return conjuncts;
 }
 
+// Whether it is this column, without a table.
+inline bool IsBareColumn(const PgQuery__Node* node, std::string_view name) {
+  return node != nullptr && node->node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&
+         node->column_ref->n_fields == 1 && StringOf(node->column_ref->fields[0]) == name;
+}
+
 }  // namespace varve::sql

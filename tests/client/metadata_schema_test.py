@@ -256,7 +256,8 @@ class MetadataSchemaTest(unittest.TestCase):
         self.start()
         before_all = self.listener()
         dw = self.attach("dw")
-        self.assert_hears(before_all, [0])
+        dw.sql("CREATE TABLE first (a int)")
+        self.assert_hears(before_all, [1])
         of_only = self.listener()
         sales = self.attach("sales")
         sales.sql("; ".join(f"CREATE TABLE t{number} (a int)" for number in range(5)))
@@ -269,7 +270,7 @@ class MetadataSchemaTest(unittest.TestCase):
         self.attach("sales", "lake@b").sql("CREATE TABLE a (a int); CREATE TABLE b (a int)")
         sales.sql("CREATE TABLE a (a int)")
         dw.sql("CREATE TABLE a (a int)")
-        for listener, snapshots in ((before_all, [0, 1]), (of_only, [1]), (of_sales, [6]), (of_branch, [6, 7]),
+        for listener, snapshots in ((before_all, [1, 2]), (of_only, [2]), (of_sales, [6]), (of_branch, [6, 7]),
                                     (of_public, [1, 2, 3])):
             self.assert_hears(listener, snapshots)
 

@@ -253,6 +253,17 @@ class PathTimesTest(RangesTest):
         self.assertEqual([self.tables(*scan, f"--where=path = '{path}'") for path in paths], list("111333"))
 
 
+class CompressedFlushTest(SampleTest):
+    """The rows of a large flush, kept for tags (make_flush_sample.sh)."""
+
+    release = "flush"
+
+    def test_a_tag_gets_them_back(self):
+        self.varve("tag", "create", "t", "--at=2")
+        rows = csv_rows(self.varve("scan", "ducklake_inlined_data_1_1", "--ref=t", "--format=csv").stdout)
+        self.assertEqual([int(row["i"]) for row in rows], list(range(1200)))
+
+
 class EarlierTagTest(SampleTest):
     """A tag of snapshot 1 that has the rows of snapshot 3. A lease that has ended retained it (make_tag_sample.sh)."""
 
