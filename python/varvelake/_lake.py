@@ -311,6 +311,9 @@ def attached(lake: Lake, data_path: str | None) -> Lake:
     try:
         lake._find_schema(may_create=data_path is not None)
         if data_path is not None:
+            if any(character in data_path for character in "*?["):
+                warnings.warn(f"DuckDB takes *, ? and [ in the data path {data_path} for wildcards, so CHECKPOINT and "
+                              "orphan deletion will be refused", stacklevel=3)
             lake._connect(data_path)
     except BaseException as error:
         lake.close()

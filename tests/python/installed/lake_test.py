@@ -282,6 +282,11 @@ def test_rows_keep_their_columns_and_digits(lake):
     assert {"relation": "ducklake_table", "added": 1, "ended": 0} in lake.run("undrop", "t")
 
 
+def test_a_wildcard_in_the_data_path_is_reported_at_once(tmp_path):
+    with pytest.warns(UserWarning, match="wildcards"):
+        varvelake.open(tmp_path / "lake.varve", tmp_path / "data[1]").close()
+
+
 def test_a_flag_takes_a_list(lake):
     lake.branch("b").duckdb().sql('CREATE TABLE a (i int); CREATE TABLE b (i int); CREATE TABLE "a,b" (i int);'
                                   'CREATE TABLE c (i int)')
