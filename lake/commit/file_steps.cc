@@ -24,6 +24,7 @@
 #include "lake/files/ownership.h"
 #include "lake/guard/invariants.h"
 #include "lake/guard/moved_tables.h"
+#include "lake/protect/new_files.h"
 #include "relations/id_columns.h"
 #include "tiers/path_time.h"
 
@@ -32,11 +33,6 @@ namespace {
 
 // A file with an older name was not written for this commit.
 constexpr absl::Duration kAgeOfNewFile = absl::Hours(1);
-
-// By ducklake_add_data_files, so it belongs to somebody else.
-bool IsAddedFile(const VisitedRow& row) {
-  return row.relation().id == kDataFile && !row.Value("mapping_id").is_null();
-}
 
 // The path that a row has, until the directories are needed.
 struct RowPath {

@@ -145,6 +145,23 @@ absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const Read
                     .needs = needs};
 }
 
+absl::StatusOr<std::optional<std::string>> FindFileInSharedFolder(
+    const Catalog& catalog, const ReadView& view, std::span<const std::string> paths) {
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
+  std::set<std::string> seen;
+  for (const std::string& path : paths) {
+    std::set<std::string> above;
+    AddFoldersAbove(path, &above);
+    for (const std::string& folder : above) {
+      if (!folder.starts_with(data_path) || !seen.insert(folder).second) continue;
+      const FoundRecords found = ReadOwnerRecords(folder, view, lineage).value_or(FoundRecords());
+      if (folder == data_path ? !found.others.empty() : NamesAnother(found, lineage)) return path;
+    }
+  }
+  return std::nullopt;
+}
+
 absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   const absl::StatusOr<std::unique_ptr<DataFolder>> folder = OpenLakeFolder(view);

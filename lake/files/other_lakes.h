@@ -39,6 +39,11 @@ std::string ExplainForeignFile(std::string_view path);
 // table that has moved here. That lake's refs and backups may need them. For one thread.
 absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const ReadView& view);
 
+// One of `paths` that lies in the data path, but also in that of another lake which is the same or
+// below it. nullopt: there is none. That holder does not cover such a file.
+absl::StatusOr<std::optional<std::string>> FindFileInSharedFolder(
+    const Catalog& catalog, const ReadView& view, std::span<const std::string> paths);
+
 // FailedPrecondition: another lake has its record in, above or below the data path, which this
 // lists, or there is a foreign file.
 absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/files/lake_storage.h"
+#include "lake/files/other_lakes.h"
 #include "lake/files/owner_record.h"
 #include "objects/data_bucket.h"
 #include "objects/data_folder.h"
@@ -147,6 +149,39 @@ absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
                                                 ", but the lake was relocated; attach it again"));
   }
   return false;
+}
+
+absl::Status CheckAddedFilesAreNotOfOtherLakes(
+    const Catalog& catalog, const RowTransaction& rows,
+    const std::function<absl::Status()>& check_neighbors) {
+  const CommitView commit(&rows);
+  const ReadView& base = rows.base();
+  if (!commit.adds_one_snapshot() || !CheckHasLake(*base.state()).ok()) return absl::OkStatus();
+  std::optional<PathAliases> aliases;
+  std::string data_path;
+  std::vector<std::string> added;  // in the data path
+  VARVE_RETURN_IF_ERROR(
+      commit.ForEachWritten(kDataFile, [&](const VisitedRow& file) -> absl::Status {
+        if (file.begin() <= base.last_snapshot() || !IsAddedFile(file) ||
+            !IsClientFile(file.Text("path"))) {
+          return absl::OkStatus();
+        }
+        if (!aliases.has_value()) {
+          VARVE_ASSIGN_OR_RETURN(data_path, DataPathOfView(base));
+          aliases.emplace(data_path);
+        }
+        VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file.Key(0)));
+        std::string path = aliases->AsListed(PathOfRow(folder, file));
+        if (path.starts_with(data_path)) added.push_back(std::move(path));
+        return absl::OkStatus();
+      }));
+  if (added.empty()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(auto shared, FindFileInSharedFolder(catalog, base, added));
+  if (!shared.has_value() && check_neighbors && !check_neighbors().ok()) shared = added.front();
+  if (!shared.has_value()) return absl::OkStatus();
+  return absl::FailedPreconditionError(StrCat(
+      "nothing was committed: ", *shared, " may be a file of another lake in this data path, ",
+      "which this lake would later delete; add a copy of it under another name"));
 }
 
 absl::Status CheckNewFilesAreNotAboveDataPath(const RowTransaction& rows) {

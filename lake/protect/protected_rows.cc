@@ -217,6 +217,7 @@ absl::Status ProtectedRows::CheckNewFiles() {
     VARVE_RETURN_IF_ERROR(CheckNewFilesAreNotAboveDataPath(rows_));
     VARVE_RETURN_IF_ERROR(CheckFilesOfNewTables(rows_));
   }
+  VARVE_RETURN_IF_ERROR(CheckAddedFilesAreNotOfOtherLakes(catalog_, rows_, check_neighbors_));
   if (knowledge_ == nullptr || knowledge_->has_written_there ||
       !(commit.Changes(kDataFile) || commit.Changes(kDeleteFile))) {
     return absl::OkStatus();

@@ -155,8 +155,27 @@ absl::Status SessionTransaction::Admit(const PgQuery__Node* statement, bool is_i
 }
 
 absl::Status SessionTransaction::BeginStatement() {
-  VARVE_RETURN_IF_ERROR(Refresh());
+  const bool fixes =
+      !has_begun_ && !lakes_.empty() && options_.isolation != Isolation::kReadCommitted;
+  VARVE_RETURN_IF_ERROR(fixes ? FixUnreadLakes("", [this] { return Refresh(); }) : Refresh());
   has_begun_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status SessionTransaction::FixUnreadLakes(std::string_view except,
+                                                absl::FunctionRef<absl::Status()> read) {
+  const auto is_current = [](const auto& entry) {
+    return entry.second.base.csn() == entry.second.lake->catalog->LatestState()->csn;
+  };
+  do {
+    unread_.emplace();
+    for (const LakeRef& lake : database_->lakes()) {
+      if (lake->schema == except || lakes_.contains(lake->schema)) continue;
+      lake->catalog->Refresh().IgnoreError();  // BeginIn reports it, if the lake is ever read
+      unread_->lakes.insert({lake->schema, {lake, lake->catalog->Current()}});
+    }
+    VARVE_RETURN_IF_ERROR(read());
+  } while (!std::ranges::all_of(unread_->lakes, is_current));
   return absl::OkStatus();
 }
 
@@ -187,7 +206,7 @@ absl::Status SessionTransaction::ImportSnapshot(std::string_view id) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<LakeTransactionRef> SessionTransaction::BeginIn(std::string_view schema) const {
+absl::StatusOr<LakeTransactionRef> SessionTransaction::BeginIn(std::string_view schema) {
   if (imported_.has_value() && std::ranges::count(created_schemas_, schema) == 0) {
     const auto found = imported_->lakes.find(schema);
     if (found == imported_->lakes.end()) return nullptr;
@@ -223,8 +242,24 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::BeginIn(std::string_view 
   if (turn != nullptr && !reads_early) {
     catalog.WaitForPublication(catalog.Written()).IgnoreError();  // what has failed is not read
   }
-  return std::make_shared<LakeTransaction>(lake, options_.read_only,
-                                           reads_early ? catalog.Written() : catalog.Current(),
+  std::optional<ReadView> base;
+  const auto read = [&] {
+    base = reads_early ? catalog.Written() : catalog.Current();
+    return absl::OkStatus();
+  };
+  // With the turn it needs the latest state. The snapshot can move on if nothing read has changed.
+  const bool moves_on =
+      turn != nullptr && std::ranges::all_of(lakes_, [](const auto& entry) {
+        return entry.second->rows.base().csn() == entry.second->lake->catalog->LatestState()->csn;
+      });
+  if (unread_.has_value() && !moves_on) {
+    const auto fixed = unread_->lakes.extract(std::string(schema));
+    if (fixed && fixed.mapped().lake == lake) base = fixed.mapped().base;
+  } else if (has_begun_ && options_.isolation != Isolation::kReadCommitted) {
+    VARVE_RETURN_IF_ERROR(FixUnreadLakes(schema, read));
+  }
+  if (!base.has_value()) VARVE_RETURN_IF_ERROR(read());
+  return std::make_shared<LakeTransaction>(lake, options_.read_only, *std::move(base),
                                            std::move(turn));
 }
 

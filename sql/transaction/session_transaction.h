@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "catalog/commit_queue.h"
 #include "lake/files/relocations.h"
@@ -157,7 +158,9 @@ class SessionTransaction {
   // Of a schema that it has created, ahead of the commit that decides.
   absl::Status CommitEarly(LakeTransaction* lake);
   // nullptr: the imported snapshot has no such schema.
-  absl::StatusOr<LakeTransactionRef> BeginIn(std::string_view schema) const;
+  absl::StatusOr<LakeTransactionRef> BeginIn(std::string_view schema);
+  // Sets `unread_` to the lakes that it is not in, but for `except`, as they are during `read`.
+  absl::Status FixUnreadLakes(std::string_view except, absl::FunctionRef<absl::Status()> read);
   // Gives the lake a read set if the isolation level needs one.
   void TrackReads(LakeTransaction* lake) const;
   // Removes the schemas in `sealed_`.
@@ -176,6 +179,8 @@ class SessionTransaction {
   std::vector<std::string> filled_schemas_;  // by CommitEarly
   std::vector<std::shared_ptr<const ExportedSnapshot>> exported_;
   std::optional<ExportedSnapshot> imported_;
+  // Above READ COMMITTED, all schemas have one snapshot. nullopt: it has read none yet.
+  std::optional<ExportedSnapshot> unread_;
   bool is_restoring_ = false;
   bool is_prepared_commit_ = false;
   std::vector<LakeTransactionRef> sealed_;  // schemas about to be removed

@@ -6,8 +6,8 @@ import datetime
 import json
 import os
 import shutil
-import time
 import subprocess
+import time
 import unittest
 import urllib.error
 import urllib.request
@@ -35,6 +35,21 @@ class SharedDataPathTest(unittest.TestCase):
                 self.assertRaisesRegex(CommandError, "another lake of this database", duck.sql,
                                        f"CALL ducklake_delete_orphaned_files('{name}', cleanup_all => true)")
             self.assertEqual(len(server.files()), 2)
+
+    def test_no_lake_adds_a_file_of_another_that_it_would_delete(self):
+        for database, folder in ("lake", ""), ("lake", "inner/"), ("other", ""), ("other", "inner/"):
+            with self.subTest(database=database, folder=folder), Server() as server:
+                duck = server.attach()
+                duck.sql(f"""ATTACH 'ducklake:postgres:{server.conninfo(database)}' AS b (METADATA_SCHEMA 'b',
+                    DATA_PATH '{server.data_path()}/{folder}'); CREATE TABLE b.t AS FROM range(50);
+                    CREATE TABLE copy (range BIGINT)""")
+                file, = server.files()
+                if database == "other":
+                    server.varve("adopt", lake="other")
+                add = "CALL ducklake_add_data_files('lake', 'copy', '{}')".format
+                self.assertRaisesRegex(CommandError, "may be a file of another lake", duck.sql, add(file))
+                duck.sql(add(shutil.copy(file, server.data_path() / "copy.parquet")))
+                self.assertEqual(duck.sql("SELECT count(*) FROM copy"), [(50,)])
 
 
 class MetadataSchemaTest(unittest.TestCase):
@@ -241,6 +256,19 @@ class MetadataSchemaTest(unittest.TestCase):
             self.assertEqual(listed, [(path,)])
             self.assertNotIn("nothing was revoked", self.change(revoke, path))
             self.assertEqual(self.lakes_of_ana(), [])
+
+    def test_a_transaction_reads_all_schemas_at_one_moment(self):
+        self.start("a", "b")
+        for number, first in enumerate(("TABLE a.ducklake_table", "TABLE state.runs", "LOCK a.ducklake_tag IN ACCESS"
+                                        " SHARE MODE; SELECT 1")):
+            with contextlib.closing(psycopg2.connect(self.server.conninfo())) as connection:
+                connection.isolation_level = "REPEATABLE READ"
+                cursor = connection.cursor()
+                cursor.execute(first)
+                for duck in self.ducks.values():
+                    duck.sql(f"CREATE TABLE t{number} (i int)")
+                cursor.execute("SELECT (SELECT count(*) FROM a.ducklake_table), count(*) FROM b.ducklake_table")
+                self.assertEqual(cursor.fetchall(), [(1 + number, 1 + number)], first)
 
     def listener(self, path="DEFAULT", database="lake"):
         connection = self.enterContext(contextlib.closing(psycopg2.connect(self.server.conninfo(database))))
