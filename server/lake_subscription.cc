@@ -3,6 +3,7 @@
 #include <cassert>
 
 #include "base/strings.h"
+#include "catalog/catalog_state.h"
 #include "catalog/lake_choice.h"
 #include "sql/transaction/chosen_lake.h"
 

@@ -9,7 +9,8 @@ from harness import Server
 
 FLUSH = "CALL ducklake_flush_inlined_data('lake', table_name => 't')"
 ROW_BY_ROW = {"VARVE_TEST_LARGE_CHANGE": "1000000"}
-HISTORY = """CALL set_option('data_inlining_row_limit', 5000); CREATE TABLE t (i BIGINT, s TEXT); CREATE TABLE u (i INT);
+HISTORY = """CALL set_option('data_inlining_row_limit', 5000);
+    CREATE TABLE t (i BIGINT, s TEXT); CREATE TABLE u (i INT);
     INSERT INTO t SELECT range, repeat('x', range % 900) FROM range(2500); DELETE FROM t WHERE i % 7 = 0;
     INSERT INTO t SELECT range, NULL FROM range(2500, 4000); UPDATE t SET s = 'new' WHERE i BETWEEN 2400 AND 2600"""
 LAST = 6
@@ -18,8 +19,8 @@ DELETE = f"DELETE FROM {INLINED} WHERE begin_snapshot <= 5"
 
 
 def next_snapshot(last):
-    return (f"INSERT INTO ducklake_snapshot SELECT snapshot_id + 1, now(), schema_version, next_catalog_id, next_file_id"
-            f" FROM ducklake_snapshot WHERE snapshot_id = {last};")
+    return ("INSERT INTO ducklake_snapshot SELECT snapshot_id + 1, now(), schema_version, next_catalog_id,"
+            f" next_file_id FROM ducklake_snapshot WHERE snapshot_id = {last};")
 
 
 def answers(duck, clause=""):

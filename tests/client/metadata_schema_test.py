@@ -306,7 +306,8 @@ class MetadataSchemaTest(unittest.TestCase):
         self.start("public", "dw")
         names = "SELECT schema_name FROM {}ducklake_schema WHERE schema_id > 0"
         views = {"dw.own": ("dw", names.format("current.")), "public.other": ("dw", names.format("CURRENT . ")),
-                 "state.found": ("current, dw", names.format("")), "dw.of_public": ("DEFAULT", names.format("current.")),
+                 "state.found": ("current, dw", names.format("")),
+                 "dw.of_public": ("DEFAULT", names.format("current.")),
                  "dw.made": ("dw", "SELECT * FROM varve.snapshots")}
         for view, (path, query) in views.items():
             self.change(f"CREATE VIEW {view} AS {query}", path)
