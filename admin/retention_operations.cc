@@ -33,8 +33,7 @@ std::string SnapshotRange(const std::vector<SnapshotId>& snapshots) {
     return StrCat(snapshots.front());
   }
   const bool complete = snapshots.back() - snapshots.front() + 1 == snapshots.size();
-  return StrCat(complete ? "" : StrCat(WithThousands(snapshots.size()), " of "), snapshots.front(),
-                " to ", snapshots.back());
+  return StrCat(complete ? "" : "within ", snapshots.front(), " to ", snapshots.back());
 }
 
 std::vector<std::vector<std::string>> RowsOfCounts(const RowCounts& counts) {

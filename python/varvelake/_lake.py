@@ -174,8 +174,11 @@ class Lake:
         if self._server is not None and not self._server.is_in_place():
             raise Unavailable(f"{self._server.catalog} was moved, removed or replaced; open the lake again")
 
-    def _find_schema(self, may_create: bool) -> None:
-        """The server takes the only lake in any schema, while DuckDB would look in public, or create one there."""
+    def _find_schema(self, may_create: bool) -> bool:
+        """The server takes the only lake in any schema, while DuckDB would look in public, or create one there.
+
+        Returns whether the lake exists.
+        """
         if len((self._address.metadata_schema or "").encode()) > LONGEST_NAME:
             raise InvalidArgument(f"metadata_schema has more than {LONGEST_NAME} bytes")
         query = "SELECT schemaname FROM pg_tables WHERE tablename = 'ducklake_snapshot'"
@@ -185,6 +188,7 @@ class Lake:
         named = self._address.metadata_schema
         if (named or "public") not in schemas and not (may_create and (named or not schemas)):
             self._call("log", [], limit=1)  # for the server's error
+        return (named or "public") in schemas
 
     def _warn_of_files(self) -> None:
         query = ("SELECT value FROM current.ducklake_metadata WHERE key = 'data_path' AND value LIKE '/%'"
@@ -306,14 +310,24 @@ def absolute(data_path: PathName | None) -> str | None:
     return os.path.join(path if "://" in path else Path(path).expanduser().resolve(), "")
 
 
+def warn_of_data_path(data_path: str) -> None:
+    """Of a new lake, which would learn of it only at its first CHECKPOINT."""
+    if any(character in data_path for character in "*?["):
+        cause = "has *, ? or [, which DuckDB takes for wildcards"
+    elif os.path.exists(data_path + "_varve_owner"):
+        cause = "is that of another lake"
+    else:
+        return
+    warnings.warn(f"the data path {data_path} {cause}; CHECKPOINT and orphan deletion may be refused", stacklevel=4)
+
+
 def attached(lake: Lake, data_path: str | None) -> Lake:
     """DuckDB creates a missing lake in its own version, and refuses another data path than that of an existing one."""
     try:
-        lake._find_schema(may_create=data_path is not None)
+        exists = lake._find_schema(may_create=data_path is not None)
         if data_path is not None:
-            if any(character in data_path for character in "*?["):
-                warnings.warn(f"DuckDB takes *, ? and [ in the data path {data_path} for wildcards, so CHECKPOINT and "
-                              "orphan deletion will be refused", stacklevel=3)
+            if not exists:
+                warn_of_data_path(data_path)
             lake._connect(data_path)
     except BaseException as error:
         lake.close()

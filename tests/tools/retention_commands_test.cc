@@ -129,7 +129,7 @@ TEST_F(RetentionCommands, GcPlansAndApplies) {
   MustRun({"pin", "q3", "--at=40"});
   const Outcome plan = MustRun({"gc", "plan", "--keep-last=10"});
   EXPECT_THAT(plan.out, StartsWith("snapshots would be retained from 84, now from 0\n"
-                                   "77 snapshots could no longer be read: 77 of 0 to 83\n"
+                                   "77 snapshots could no longer be read: within 0 to 83\n"
                                    "pin 'q3' holds snapshot 40\n"));
   EXPECT_THAT(plan.out, HasSubstr("becoming_reclaimable"));
   EXPECT_THAT(plan.out, HasSubstr("ducklake_snapshot "));
@@ -137,7 +137,7 @@ TEST_F(RetentionCommands, GcPlansAndApplies) {
   MustRun({"ls", "tables", "--at=51"});
   const Outcome apply = MustRun({"gc", "apply", "--keep-last=10"});
   EXPECT_THAT(apply.out, StartsWith("snapshots are retained from 84, were from 0\n"
-                                    "77 snapshots can no longer be read: 77 of 0 to 83\n"));
+                                    "77 snapshots can no longer be read: within 0 to 83\n"));
   ExpectError({"ls", "tables", "--at=51"}, 4,
               "snapshot 51 is no longer retained (retained from 84); the nearest that is: 40 and "
               "84");

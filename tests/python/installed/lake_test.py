@@ -287,6 +287,13 @@ def test_a_wildcard_in_the_data_path_is_reported_at_once(tmp_path):
         varvelake.open(tmp_path / "lake.varve", tmp_path / "data[1]").close()
 
 
+def test_so_is_the_data_path_of_another_lake(tmp_path):
+    with varvelake.open(tmp_path / "a.varve", tmp_path / "data") as first:
+        first.duckdb().sql("CREATE TABLE t AS FROM range(100)")
+    with pytest.warns(UserWarning, match="is that of another lake"):
+        varvelake.open(tmp_path / "b.varve", tmp_path / "data").close()
+
+
 def test_a_flag_takes_a_list(lake):
     lake.branch("b").duckdb().sql('CREATE TABLE a (i int); CREATE TABLE b (i int); CREATE TABLE "a,b" (i int);'
                                   'CREATE TABLE c (i int)')
