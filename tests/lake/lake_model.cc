@@ -67,7 +67,10 @@ void LakeModel::Begin(SnapshotId snapshot, bool provisional) {
 
 void LakeModel::Apply(const LakeOperation& operation) {
   current_ = ToText(operation);
-  object_ = operation.object;
+  const bool creates = operation.kind == Kind::kCreateSchema ||
+                       operation.kind == Kind::kCreateTable ||
+                       operation.kind == Kind::kCreateView || operation.kind == Kind::kCreateMacro;
+  object_ = creates ? operation.made[0] : operation.object;
   touched_.insert(operation.object);
   touched_.insert(operation.made.begin(), operation.made.end());
   if (operation.kind >= Kind::kInsertInlined) {

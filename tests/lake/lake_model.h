@@ -77,6 +77,8 @@ class LakeModel {
   using Where = std::vector<std::pair<std::string, std::string>>;
   using Kind = LakeOperation::Kind;
 
+  static constexpr int64_t kInlined = -1;
+
   // Values that came to a column of a table.
   struct Values {
     std::string type;
@@ -85,6 +87,7 @@ class LakeModel {
     std::optional<bool> nulls;
     NullableText min;
     NullableText max;
+    int64_t file = kInlined;
   };
 
   void ApplyToObjects(const LakeOperation& operation);
@@ -132,7 +135,8 @@ class LakeModel {
   std::vector<NullableText> PartitionValues(int64_t file) const;
   // Nobody looks into inlined values of nested types.
   void NoteUnknownFields(int64_t table, int64_t column);
-  void NoteStatistics(int64_t table, const DataFile& file, bool required);
+  void NoteStatistics(int64_t table, int64_t file_id, const DataFile& file, bool has_new_rows);
+  void NoteValuesMoved(int64_t table, int64_t from_file);
   void NoteStatisticsOfDroppedColumns(int64_t table, const DataFile& file);
   void NoteMissingDroppedColumns(int64_t table, const DataFile& file);
   void EndDataFile(int64_t table, int64_t file);

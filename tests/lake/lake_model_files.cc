@@ -206,7 +206,7 @@ void LakeModel::ApplyToFiles(const LakeOperation& o) {
         AddDataFile(o, file, o.made[i], now_, start, {});
         CountInTable(o.object, file.record_count,
                      file.row_id_start.has_value() ? 0 : file.record_count, file.file_size_bytes);
-        NoteStatistics(o.object, file, true);
+        NoteStatistics(o.object, o.made[i], file, true);
       }
       words_.insert(StrCat("inserted_into_table:", table));
       return;
@@ -241,6 +241,7 @@ void LakeModel::ApplyToFiles(const LakeOperation& o) {
         records += NumberOf(source->row, "record_count");
         sources.push_back(source);
         source->gone = true;
+        NoteValuesMoved(o.object, id);
         ErasePartsOfFile(id);
         Schedule(source->row, "data_file_id");
       }
@@ -282,7 +283,7 @@ void LakeModel::ApplyToFiles(const LakeOperation& o) {
         more["partition_id"] = first.at("partition_id");
       }
       AddDataFile(o, merged, o.made[0], sources.front()->begin, start, std::move(more));
-      NoteStatistics(o.object, o.files[0], false);
+      NoteStatistics(o.object, o.made[0], o.files[0], false);
       words_.insert(StrCat("merge_adjacent:", table));
       return;
     }
@@ -302,7 +303,7 @@ void LakeModel::ApplyToFiles(const LakeOperation& o) {
       rewritten.partition_values = PartitionValues(o.ids[0]);
       EndDataFile(o.object, o.ids[0]);
       AddDataFile(o, rewritten, o.made[0], now_, rewritten.row_id_start, std::move(more));
-      NoteStatistics(o.object, o.files[0], false);
+      NoteStatistics(o.object, o.made[0], o.files[0], false);
       words_.insert(StrCat("rewrite_delete:", table));
       return;
     }

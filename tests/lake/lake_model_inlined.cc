@@ -124,7 +124,8 @@ void LakeModel::ApplyToInlined(const LakeOperation& o) {
       AddDataFile(o, o.files[0], o.made[0], first, o.files[0].row_id_start.value_or(first_row_id),
                   {{"partial_max", StrCat(last)}});
       CountInTable(o.object, 0, 0, o.files[0].file_size_bytes);
-      NoteStatistics(o.object, o.files[0], false);
+      NoteValuesMoved(o.object, kInlined);
+      NoteStatistics(o.object, o.made[0], o.files[0], false);
       if (!o.delete_files.empty()) {
         DeleteFile deletes = o.delete_files[0];
         deletes.data_file_id = o.made[0];

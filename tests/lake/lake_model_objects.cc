@@ -99,6 +99,8 @@ void LakeModel::ApplyToObjects(const LakeOperation& o) {
     made_.insert(o.made[0]);
   };
   const auto drop = [&](const std::string& word) {
+    // What comes and goes in one transaction conflicts with nothing.
+    if (made_.contains(o.object)) problems_.erase(o.object);
     forget_words();
     renamed_.erase(o.object);
     if (made_.erase(o.object) == 0) {

@@ -44,7 +44,18 @@ void LakeModel::NoteUnknownFields(int64_t table, int64_t column) {
   }
 }
 
-void LakeModel::NoteStatistics(int64_t table, const DataFile& file, bool required) {
+// No snapshot reads them there any more. What counts is what their new file says, which is drawn at
+// random and may be narrower.
+void LakeModel::NoteValuesMoved(int64_t table, int64_t from_file) {
+  for (auto& [column, all] : values_) {
+    for (Values& values : all) {
+      if (column.first == table && values.file == from_file) values.required = false;
+    }
+  }
+}
+
+void LakeModel::NoteStatistics(int64_t table, int64_t file_id, const DataFile& file,
+                               bool has_new_rows) {
   if (file.record_count == 0) {
     return;
   }
@@ -57,7 +68,8 @@ void LakeModel::NoteStatistics(int64_t table, const DataFile& file, bool require
     const auto given = std::find_if(
         file.columns.begin(), file.columns.end(),
         [&](const ColumnStatistics& statistics) { return statistics.column_id == id; });
-    Values values = {.type = type, .required = required};
+    Values values = {
+        .type = type, .required = has_new_rows || given != file.columns.end(), .file = file_id};
     if (given != file.columns.end()) {
       values.min = given->min_value;
       values.max = given->max_value;
@@ -79,7 +91,7 @@ void LakeModel::NoteStatistics(int64_t table, const DataFile& file, bool require
     values_[{table, id}].push_back(std::move(values));
   }
   NoteStatisticsOfDroppedColumns(table, file);
-  if (!required) {
+  if (!has_new_rows) {
     NoteMissingDroppedColumns(table, file);
   }
 }
