@@ -357,7 +357,9 @@ void TransactionRows::Mark() {
 }
 
 void TransactionRows::Rollback() {
-  for (Undo& undo : undo_) {  // each handle once
+  // Last first: a handle comes twice if its relation was dropped, and another got the same id.
+  std::ranges::reverse(undo_);
+  for (Undo& undo : undo_) {
     Changes& changes = changes_[undo.relation];
     changes.erase(undo.handle);
     if (undo.before != nullptr) {

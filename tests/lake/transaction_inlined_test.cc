@@ -118,6 +118,15 @@ TEST_F(TransactionInlined, RowsOfATableTheTransactionMadeItself) {
   EXPECT_THAT(Rows("schema_versions"), ElementsAre("1 | 1 | 1", "2 | 2 | 2"));
 }
 
+TEST_F(TransactionInlined, ARefusedInsertAfterAnAlterationKeepsTheEarlierRows) {
+  Must(tx().RenameColumn(1, 2, "title"));
+  Insert({{"1", "one", "0.5"}});
+  Must(tx().RenameColumn(1, 3, "y"));
+  EXPECT_TRUE(absl::IsInvalidArgument(TryInsert({{"2", "two", "no number"}})));
+  Commit();
+  EXPECT_THAT(Rows("ducklake_inlined_data_1_2"), ElementsAre("0 | 2 | - | 1 | one | 0.5"));
+}
+
 TEST_F(TransactionInlined, AlteredTablesGetARelationOfTheirOwn) {
   Insert({{"1", "one", "0.5"}});
   Commit();
