@@ -160,28 +160,31 @@ absl::Status CheckAddedFilesAreNotOfOtherLakes(
   std::optional<PathAliases> aliases;
   std::string data_path;
   std::vector<std::string> added;  // in the data path
-  VARVE_RETURN_IF_ERROR(
-      commit.ForEachWritten(kDataFile, [&](const VisitedRow& file) -> absl::Status {
-        if (file.begin() <= base.last_snapshot() || !IsAddedFile(file) ||
-            !IsClientFile(file.Text("path"))) {
-          return absl::OkStatus();
-        }
-        if (!aliases.has_value()) {
-          VARVE_ASSIGN_OR_RETURN(data_path, DataPathOfView(base));
-          aliases.emplace(data_path);
-        }
-        VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file.Key(0)));
-        std::string path = aliases->AsListed(PathOfRow(folder, file));
-        if (path.starts_with(data_path)) added.push_back(std::move(path));
-        return absl::OkStatus();
-      }));
+  const auto note = [&](const VisitedRow& file) -> absl::Status {
+    // A table that moves here brings the full paths of its files.
+    const bool is_given = IsAddedFile(file) || file.Value("path_is_relative") == Datum::Bool(false);
+    if (file.begin() <= base.last_snapshot() || !is_given || !IsClientFile(file.Text("path"))) {
+      return absl::OkStatus();
+    }
+    if (!aliases.has_value()) {
+      VARVE_ASSIGN_OR_RETURN(data_path, DataPathOfView(base));
+      aliases.emplace(data_path);
+    }
+    VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file.Key(0)));
+    std::string path = aliases->AsListed(PathOfRow(folder, file));
+    if (path.starts_with(data_path)) added.push_back(std::move(path));
+    return absl::OkStatus();
+  };
+  for (const RelationId relation : kFileRelations) {
+    VARVE_RETURN_IF_ERROR(commit.ForEachWritten(relation, note));
+  }
   if (added.empty()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(auto shared, FindFileInSharedFolder(catalog, base, added));
   if (!shared.has_value() && check_neighbors && !check_neighbors().ok()) shared = added.front();
   if (!shared.has_value()) return absl::OkStatus();
   return absl::FailedPreconditionError(StrCat(
       "nothing was committed: ", *shared, " may be a file of another lake in this data path, ",
-      "which this lake would later delete; add a copy of it under another name"));
+      "which this lake would later delete; copy the file under another name, or copy the table"));
 }
 
 absl::Status CheckNewFilesAreNotAboveDataPath(const RowTransaction& rows) {

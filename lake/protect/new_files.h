@@ -24,9 +24,9 @@ inline bool IsAddedFile(const VisitedRow& row) {
 absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
                                                 std::span<const std::string> former);
 
-// FailedPrecondition: ducklake_add_data_files registers a file that this lake would later delete as
-// its own, while another lake may have written it. `check_neighbors` fails if one of the same
-// database shares the data path; it may be null.
+// FailedPrecondition: ducklake_add_data_files or the move of a table registers a file that this
+// lake would later delete as its own, while another lake may have written it. `check_neighbors`
+// fails if one of the same database shares the data path; it may be null.
 absl::Status CheckAddedFilesAreNotOfOtherLakes(
     const Catalog& catalog, const RowTransaction& rows,
     const std::function<absl::Status()>& check_neighbors);

@@ -103,6 +103,16 @@ class SdkTest(unittest.TestCase):
         self.assertEqual(self.server.sql("SELECT held_by FROM varve.held_files"),
                          [("the lake in whose data path it lies",)])
 
+    def test_a_table_does_not_move_to_a_lake_that_would_delete_its_files(self):
+        self.sdk(f"""
+            connect().table("t").write_polars(rows(range(50)))
+            ducklake.create(url("beside"), data_path="{self.server.data_path()}/")
+            ducklake.create(url("around"), data_path="{self.server.folder}/")""")
+        for target in "beside", "around":
+            move = f"lake = connect(); lake.move_tables([lake.table('t')], connect('{target}'))"
+            self.assertRaisesRegex(Exception, "may be a file of another lake", self.sdk, move)
+        self.assertEqual(self.duck("SELECT count(*) FROM t"), [(50,)])
+
     def test_a_table_moves_only_without_dated_deletes(self):
         self.duck("INSERT INTO t (id) FROM range(100); DELETE FROM t WHERE id < 20; DELETE FROM t WHERE id < 40")
         self.sdk("create('archive')")
