@@ -28,6 +28,8 @@ namespace {
 
 // A restore that needs scheduled files has to wait for a whole step.
 constexpr size_t kMostDeletionsPerStep = 2'000;
+// A client may have read the queue and stay idle.
+constexpr absl::Duration kLongestWaitForClients = absl::Seconds(5);
 constexpr absl::Duration kOrphanAge = absl::Hours(72);
 constexpr size_t kMostOrphanedShare = 10;  // one in so many
 
@@ -71,8 +73,15 @@ void LeaveInherited(const FileOwnership& ownership, std::vector<QueuedFile>* due
   std::erase_if(*due, [&](const QueuedFile& file) { return held.contains(file.path); });
 }
 
-// Returns whether files are left for another step.
-absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due,
+void WaitForCleanUps(const CleanUps& clean_ups, absl::Time deadline) {
+  while (!clean_ups.Generation().has_value() && SteadyNow() < deadline) {
+    absl::SleepFor(absl::Milliseconds(10));
+  }
+}
+
+// Returns whether files are left for another step. Until `yields_until`, it leaves them all while
+// another clean-up is under way.
+absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due, absl::Time yields_until,
                                      MaintenanceEvent* event) {
   RowTransaction rows(catalog);
   const ReadView& view = rows.base();
@@ -89,8 +98,15 @@ absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due,
   LeaveInherited(ownership, &due);
   if (due.empty()) return false;  // without a commit
 
-  const CleanUps::Token clean_up = catalog->listener<CleanUps>().Begin(view.csn());
+  auto& clean_ups = catalog->listener<CleanUps>();
+  CleanUps::Token clean_up = clean_ups.Begin(view.csn());
   if (clean_up == nullptr) return absl::AbortedError("a restore has taken scheduled files back");
+  const CleanUps::Token exclusion = clean_ups.TryExcludeClients();
+  if (exclusion == nullptr && SteadyNow() < yields_until) {
+    clean_up.reset();
+    WaitForCleanUps(clean_ups, yields_until);
+    return true;
+  }
   VARVE_ASSIGN_OR_RETURN(const DeletionRight right, AskToDelete(catalog));
   LeaveInherited(right.ownership, &due);
   if (SteadyNow() >= right.until) return StorageIsTooSlow();
@@ -157,9 +173,10 @@ absl::Status DeleteOrphans(Catalog* catalog, DataFolder* folder,
 absl::Status DeleteScheduledFiles(Catalog* catalog, const IsDue& is_due,
                                   const std::function<bool()>& is_cancelled,
                                   MaintenanceEvent* event) {
+  const absl::Time yields_until = SteadyNow() + kLongestWaitForClients;
   for (bool has_more = true; has_more;) {
     if (is_cancelled()) return absl::CancelledError("the deletion of files was canceled");
-    VARVE_ASSIGN_OR_RETURN(has_more, DeleteSomeFiles(catalog, is_due, event));
+    VARVE_ASSIGN_OR_RETURN(has_more, DeleteSomeFiles(catalog, is_due, yields_until, event));
   }
   return absl::OkStatus();
 }

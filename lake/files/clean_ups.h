@@ -37,6 +37,20 @@ class CleanUps : public CommitListener {
     return base < last_revival_ ? nullptr : token_;
   }
 
+  // Of two clean-ups that delete the same row, one cannot commit. So a client's is shown no file
+  // while a token of this kind lives. Null: the caller's clean-up is not the only one.
+  // Requires: the caller holds a token of Begin.
+  Token TryExcludeClients() {
+    const MutexLock lock(&mutex_);
+    assert(token_.use_count() > 1);
+    return token_.use_count() > 2 ? nullptr : exclusion_;
+  }
+
+  bool ExcludesClients() const {
+    const MutexLock lock(&mutex_);
+    return exclusion_.use_count() > 1;
+  }
+
   // A number that changes when a clean-up begins; nullopt: one is under way.
   std::optional<uint64_t> Generation() const {
     const MutexLock lock(&mutex_);
@@ -72,6 +86,7 @@ class CleanUps : public CommitListener {
  private:
   mutable Mutex mutex_;
   const Token token_ ABSL_GUARDED_BY(mutex_) = std::make_shared<char>();
+  const Token exclusion_ ABSL_GUARDED_BY(mutex_) = std::make_shared<char>();
   uint64_t begun_ ABSL_GUARDED_BY(mutex_) = 0;
   Csn last_revival_ ABSL_GUARDED_BY(mutex_) = 0;
   // By file name.

@@ -121,6 +121,18 @@ absl::StatusOr<absl::flat_hash_set<std::string>> HeldQueueRows(
   return handles;
 }
 
+absl::Status AddDeletedQueueRows(const ReadView& base, const ReadView& latest,
+                                 absl::flat_hash_set<std::string>* handles) {
+  if (latest.csn() <= base.csn()) return absl::OkStatus();
+  absl::flat_hash_set<std::string> remaining;
+  VARVE_RETURN_IF_ERROR(ForEachRow(latest, kFilesScheduledForDeletion, {}, {.with_handles = true},
+                                   [&](const RowReader& row) { remaining.insert(row.handle()); }));
+  return ForEachRow(base, kFilesScheduledForDeletion, {}, {.with_handles = true},
+                    [&](const RowReader& row) {
+                      if (!remaining.contains(row.handle())) handles->insert(row.handle());
+                    });
+}
+
 absl::StatusOr<std::vector<ScheduledPath>> PathsToKeep(const RowTransaction& rows,
                                                        const ReadView& latest,
                                                        std::span<const FileHolder> holders) {

@@ -20,6 +20,11 @@ namespace varve {
 absl::StatusOr<absl::flat_hash_set<std::string>> HeldQueueRows(const RowTransaction& rows,
                                                                std::span<const FileHolder> holders);
 
+// Adds the handles of the queue rows of `base` that `latest` lacks. A clean-up that deleted them
+// again could not commit.
+absl::Status AddDeletedQueueRows(const ReadView& base, const ReadView& latest,
+                                 absl::flat_hash_set<std::string>* handles);
+
 // The files that need keeper rows on main: those of held queue rows, those of refs, and those of
 // rows that no retained snapshot shows and that are not excised yet.
 // Also those that others have committed up to `latest`.

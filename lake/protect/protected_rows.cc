@@ -309,7 +309,8 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
   }
   if (catalog_.main() != nullptr ||
       (reader == QueueReader::kCleanUp &&
-       !(CheckKnowsDataPath().ok() && BeginCleanUp() && confirm().ok()))) {
+       !(CheckKnowsDataPath().ok() && BeginCleanUp() && confirm().ok() &&
+         !catalog_.listener<CleanUps>().ExcludesClients()))) {
     return std::make_unique<HidingOverlay>([](const RowVersion& /*row*/) { return true; });
   }
   VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, FindOwnership());
@@ -318,6 +319,9 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfQueue(
     VARVE_ASSIGN_OR_RETURN(holders.emplace_back(), HolderOfOtherLakes(catalog_, rows_.base()));
   }
   VARVE_ASSIGN_OR_RETURN(auto held, HeldQueueRows(rows_, holders));
+  if (reader == QueueReader::kCleanUp) {
+    VARVE_RETURN_IF_ERROR(AddDeletedQueueRows(rows_.base(), catalog_.Current(), &held));
+  }
   if (reader == QueueReader::kCleanUp && !options.with_handles &&
       ReadsColumn(queue, options, "path_is_relative")) {
     if (!is_duckdb_ && !ReadsColumn(queue, options, "schedule_start")) {

@@ -3,6 +3,7 @@
 import signal
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import TIMEOUT_SECONDS, CommandError, Server
 
@@ -45,6 +46,24 @@ class OpenTransactionsTest(unittest.TestCase):
         rival.sql(f"INSERT INTO t FROM range(100); {EXPIRE_ALL}")
         duck.sql("COMMIT")
         self.assertEqual(len(rival.sql("FROM t")), 300)
+
+    def test_a_clean_up_commits_beside_that_of_the_server(self):
+        duck = self.server.attach()
+        duck.sql("CALL lake.set_option('delete_older_than', '0 seconds'); CREATE TABLE t AS FROM range(100)")
+        schedule = "INSERT INTO t FROM range(100); CALL ducklake_merge_adjacent_files('lake');"
+        clean_up = "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)"
+        duck.sql(f"{schedule} BEGIN; SELECT count(*) FROM t")
+        self.server.varve("maintenance", "apply")
+        self.assertEqual(duck.sql(f"{clean_up}; COMMIT"), [])
+
+        duck.sql(schedule)
+        self.assertEqual(len(duck.sql(f"BEGIN; {clean_up}")), 2)
+        with ThreadPoolExecutor() as pool:
+            maintenance = pool.submit(self.server.varve, "maintenance", "apply")
+            time.sleep(0.5)
+            duck.sql("COMMIT")
+            maintenance.result()
+        self.assertEqual((duck.sql("SELECT count(range % 2) FROM t"), len(self.server.files())), ([(300,)], 1))
 
     def test_a_flush_beside_an_excision_of_its_rows(self):
         duck, rival = self.server.attach(), self.server.attach()
