@@ -153,7 +153,7 @@ Operation UndoOperation(Operation operation) {
   if (operation.name != "undrop")
     operation.parameters.push_back({"to_tag", &kText, "TAG", "the tag to restore"});
   operation.parameters.push_back(
-      {"metadata_only", &kBoolean, "", "copy no rows, even if table_changes is then wrong"});
+      {"metadata_only", &kBoolean, "", "copy no rows, even if table_changes then fails"});
   operation.role = Role::kWriter;
   operation.columns = ColumnsOf<UndoReport>();
   operation.layout = Layout::kLinesUnlessDryRun;

@@ -241,8 +241,8 @@ absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State
                   obstacle);
   }
   state->inexact_restores.push_back(StrCat(ObjectText(table),
-                                           " gets its old files back, which table_changes "
-                                           "lists wrongly: ",
+                                           " gets its old files back, so table_changes "
+                                           "may refuse this snapshot: ",
                                            MessageOf(obstacle)));
   return std::nullopt;
 }

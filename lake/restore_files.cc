@@ -88,6 +88,7 @@ class FileRestore {
   // The commit does the same, but a dry run has none.
   absl::Status CheckReturning() const;
   bool Stays(int64_t file_id) const;
+  bool MisleadsChangeFeed() const;
   static bool SameDeletes(const VersionedRow* a, const VersionedRow* b);
   static const VersionedRow* Find(const FilesById& files, int64_t id) {
     const auto found = files.find(id);
@@ -118,7 +119,8 @@ class FileRestore {
   RelationRef inlined_deletes_;
   std::multimap<int64_t, Row> inlined_then_;   // by data file
   absl::flat_hash_set<int64_t> deleted_from_;  // by inlined or dated deletes made since
-  absl::flat_hash_set<int64_t> revived_;       // ids of data and delete files
+  absl::flat_hash_set<int64_t> with_inlined_deletes_;
+  absl::flat_hash_set<int64_t> revived_;  // ids of data and delete files
   std::vector<RowsOfRelation> revived_children_;
   absl::flat_hash_map<int64_t, int64_t> new_ids_;  // of files registered again, by their old ids
   RestoredFiles restored_;
@@ -141,6 +143,7 @@ absl::Status FileRestore::ReadInlinedDeletes() {
   }
   return state_.rows.ForEach(inlined_deletes_, {}, [&](const VersionedRow& row) -> absl::Status {
     const int64_t file = IdOf(*inlined_deletes_, row.values, "file_id").value_or(-1);
+    with_inlined_deletes_.insert(file);
     if (row.begin > past_.snapshot) {
       deleted_from_.insert(file);
     } else if (then_.contains(file)) {
@@ -261,6 +264,20 @@ bool FileRestore::Stays(int64_t file_id) const {
   return !restored_.renews_table && then_.contains(file_id) && now_.contains(file_id) &&
          !deleted_from_.contains(file_id) &&
          SameDeletes(Find(deletes_now_, file_id), Find(deletes_then_, file_id));
+}
+
+// DuckDB lists the deleted rows of a returning file as inserted, and the rows of a merged one under
+// their old snapshots. Of a file that ends with inlined deletes, it lists only those.
+bool FileRestore::MisleadsChangeFeed() const {
+  const auto returns_with_deletes = [&](int64_t id) {
+    return !Stays(id) && (deletes_then_.contains(id) || inlined_then_.contains(id));
+  };
+  const auto ends_with_deletes = [&](int64_t id) {
+    return !Stays(id) && with_inlined_deletes_.contains(id);
+  };
+  return restored_.renews_table ||
+         std::ranges::any_of(then_, returns_with_deletes, &FilesById::value_type::first) ||
+         std::ranges::any_of(now_, ends_with_deletes, &FilesById::value_type::first);
 }
 
 bool FileRestore::SameDeletes(const VersionedRow* a, const VersionedRow* b) {
@@ -425,6 +442,7 @@ absl::StatusOr<RestoredFiles> FileRestore::Run() {
   restored_.renews_table = std::any_of(then_.begin(), then_.end(), [&](const auto& file) {
     return !Stays(file.first) && CarriesSnapshots(file.second.values);
   });
+  state_.needs_restore_marker |= MisleadsChangeFeed();
   VARVE_RETURN_IF_ERROR(EndFiles());
   for (const auto& [id, row] : then_) {
     const VersionedRow* const deletes = Find(deletes_then_, id);

@@ -25,6 +25,7 @@
 #include "lake/definitions.h"
 #include "lake/inlined_relations.h"
 #include "lake/lake_cache.h"
+#include "lake/restore_marker.h"
 #include "lake/transaction_commit.h"
 #include "lake/transaction_state.h"
 #include "relations/handle.h"
@@ -532,10 +533,12 @@ absl::Status TransactionCommit::WriteSnapshot() {
                                        Datum::Int64(ids_.next_catalog_id + state_.new_catalog_ids),
                                        Datum::Int64(ids_.next_file_id + state_.new_file_ids)})));
   const std::string changes_made = footprint_.ChangesMade();
+  NullableText extra_info = message_.extra_info;
+  if (state_.needs_restore_marker && !extra_info.has_value()) extra_info = kMetadataRestoreMarker;
   VARVE_RETURN_IF_ERROR(
       Insert(kSnapshotChanges,
              Row(std::array{id, ChangesMadeValue(changes_made), TextOrNull(message_.author),
-                            TextOrNull(message_.message), TextOrNull(message_.extra_info)})));
+                            TextOrNull(message_.message), TextOrNull(extra_info)})));
   for (const int64_t table_id : state_.altered_tables) {
     if (!IsDropped(table_id)) {
       VARVE_RETURN_IF_ERROR(Insert(

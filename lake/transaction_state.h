@@ -103,6 +103,7 @@ struct Transaction::State {
   std::vector<AuditEntry> audit;
   std::vector<std::shared_ptr<const RowMergeResult>> merged_rows;  // that it has applied
   std::vector<std::string> inexact_restores;
+  bool needs_restore_marker = false;  // restore_marker.h
   int64_t new_catalog_ids = 0;
   int64_t new_file_ids = 0;
   // A file that it registered names the snapshot it makes, as rows.pending_snapshot().

@@ -12,6 +12,7 @@
 #include "catalog/changes_made.h"
 #include "lake/access/row_delta.h"
 #include "lake/definitions.h"
+#include "lake/restore_marker.h"
 #include "refs/merge/left_out.h"
 #include "relations/ownership.h"
 
@@ -29,12 +30,14 @@ void KeepLastVersions(ChangedRelation* relation) {
   });
 }
 
-// ducklakepy tells by a word of commit_extra_info whether a write is a repetition.
+// ducklakepy tells by a word of commit_extra_info whether a write is a repetition, and the server
+// whether table_changes can list it.
 void KeepOperationKeys(ChangedRelation* listed) {
   std::vector<std::string> kept;
   for (const ChangedVersion& version : listed->versions) {
     std::string info(listed->Text(version.row(), "commit_extra_info"));
-    const bool has_key = info.find("ducklakepy:operation=") != std::string::npos;
+    const bool has_key = info.find("ducklakepy:operation=") != std::string::npos ||
+                         info.find(kMetadataRestoreMarker) != std::string::npos;
     if (has_key || (!info.empty() && &version == &listed->versions.back()))
       kept.push_back(std::move(info));
   }

@@ -1,6 +1,7 @@
 #include "sql/transaction/listable_deletes.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -12,8 +13,10 @@
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 #include "catalog/retained.h"
+#include "lake/restore_marker.h"
 #include "lake/statistics/inlined_values.h"
 #include "relations/inlined_names.h"
+#include "relations/row_reader.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -105,6 +108,35 @@ absl::Status CheckDropsAreListable(const ReadView& view, int64_t table, int64_t 
   return lake.ForEachRow(CommitView::Side::kBefore, kDataFile, {table}, VersionSet::kEnded, check);
 }
 
+absl::Status CheckRestoresAreListable(const ReadView& view, int64_t table, int64_t first,
+                                      int64_t last) {
+  const Term from_first{.column = 0,
+                        .op = Comparison::kGreaterOrEqual,
+                        .constants = Row(std::array{Datum::Int64(first)})};
+  const Term to_last{.column = 0,
+                     .op = Comparison::kLessOrEqual,
+                     .constants = Row(std::array{Datum::Int64(last)})};
+  std::set<SnapshotId> restores;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kSnapshotChanges, {"commit_extra_info"},
+                 {.predicate = Predicate({from_first, to_last})}, [&](const RowReader& row) {
+                   if (row.Text(0).find(kMetadataRestoreMarker) != std::string_view::npos)
+                     restores.insert(row.begin());
+                 }));
+  if (restores.empty()) return absl::OkStatus();
+  const auto check = [&](const VisitedRow& file) -> absl::Status {
+    const SnapshotId restore = restores.contains(file.begin()) ? file.begin() : file.end();
+    if (!restores.contains(restore)) return absl::OkStatus();
+    return MakeError(sqlstate::kObjectNotInPrerequisiteState,
+                     StrCat("snapshot ", restore,
+                            " has restored the table by metadata alone, which DuckDB would list "
+                            "wrongly: read the table at snapshot ",
+                            restore, ", and its changes from ", restore + 1));
+  };
+  return CommitView(view.state())
+      .ForEachRow(CommitView::Side::kBefore, kDataFile, {table}, VersionSet::kBoth, check);
+}
+
 }  // namespace
 
 absl::Status CheckDeletesAreListable(const ReadView& view, std::span<const Term> terms) {
@@ -113,6 +145,7 @@ absl::Status CheckDeletesAreListable(const ReadView& view, std::span<const Term>
   const auto last = FileConstant(terms, "end_snapshot", Comparison::kLessOrEqual);
   if (!table.has_value() || !first.has_value() || !last.has_value()) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckNoneHaveExpired(view, *table, *first));
+  VARVE_RETURN_IF_ERROR(CheckRestoresAreListable(view, *table, *first, *last));
   return CheckDropsAreListable(view, *table, *first, *last);
 }
 

@@ -6,6 +6,7 @@
 //
 // Of a file that ends with inlined deletes, DuckDB lists only those, or else all its rows. An
 // undrop puts such ends within reach of a range, which must then not contain the drop.
+// Nor may it contain a restore that has brought back files with their deletes.
 //
 // Thread-safety: a free function.
 #pragma once

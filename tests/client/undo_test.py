@@ -190,8 +190,32 @@ class UndoTest(MergeCase):
         duck.sql("CREATE TABLE t AS FROM range(100); DELETE FROM t WHERE range < 20")
         files = server.files()
         done = server.run("restore", "t", "--to=1")
-        self.assertRegex(done.stderr, "table_changes lists wrongly: .* --forbid-new-files")
+        self.assertRegex(done.stderr, "table_changes may refuse this snapshot: .* --forbid-new-files")
         self.assertEqual((duck.sql("SELECT count(range % 2) FROM t"), server.files()), ([(100,)], files))
+
+    def test_changes_across_a_restore_by_metadata_are_right_or_refused(self):
+        changes = "SELECT change_type, i FROM table_changes('{}', {}, {})".format
+        for before, after, is_refused in (
+                ("", "DELETE FROM t WHERE i < 20", False),
+                ("DELETE FROM t WHERE i < 20", "DELETE FROM t WHERE i < 40", True),
+                ("DELETE FROM t WHERE i = 1", "DELETE FROM t", True),
+                ("", "DELETE FROM t WHERE i = 1", True),
+                ("INSERT INTO t FROM range(100, 200); CALL ducklake_merge_adjacent_files('m')", "DELETE FROM t", True)):
+            with self.subTest(before=before, after=after):
+                self.start(f"CREATE TABLE t AS FROM range(100) r(i); CREATE TABLE other AS FROM t; {before}")
+                good = self.head("m")
+                self.on("m", after)
+                self.varve("restore", "t", f"--to={good}", "--metadata-only")
+                restore = self.head("m")
+                self.on("m", "INSERT INTO t VALUES (-1)")
+                self.assertEqual(self.on("m", changes("t", restore + 1, restore + 1)), [("insert", -1)])
+                self.assertEqual(self.on("m", changes("other", restore, restore)), [])
+                if is_refused:
+                    with self.assertRaisesRegex(CommandError, f"read the table at snapshot {restore}"):
+                        self.on("m", changes("t", restore, restore + 1))
+                else:
+                    self.assertCountEqual([i for kind, i in self.on("m", changes("t", restore, restore))
+                                           if kind == "insert"], range(20))
 
     def test_a_narrower_type_is_announced(self):
         self.start("CREATE TABLE t AS SELECT range::INT AS i FROM range(40); ALTER TABLE t ALTER i TYPE BIGINT;"
