@@ -19,6 +19,9 @@ namespace {
 bool IsServedAsStored(const ColumnTree& columns, const ColumnTree& stored,
                       const TableSchema& schema) {
   return std::ranges::all_of(columns, [&](const proto::FoldColumn& column) {
+    // ClickHouse skips a file by the statistics under a column's name.
+    const auto namesake = std::ranges::find(stored, column.name(), &proto::FoldColumn::name);
+    if (namesake != stored.end() && namesake->id() != column.id()) return false;
     const auto found = std::ranges::find(stored, column.id(), &proto::FoldColumn::id);
     if (found == stored.end()) return !column.has_initial_default();
     if (!column.has_served_type())
@@ -38,7 +41,7 @@ void AddSchemaToKey(const TableSchema& schema, FileKey* key) {
 absl::StatusOr<bool> FileCopies::IsNeeded(const TableFile& file, const TableSchema& schema) {
   if (file.mapping.has_value() || schema.has_converted_type) return true;
   VARVE_ASSIGN_OR_RETURN(const bool has_had_added_files, HasHadAddedFiles());
-  if (!schema.was_retyped && !has_had_added_files) {
+  if (!schema.was_retyped && !schema.has_reused_name && !has_had_added_files) {
     VARVE_ASSIGN_OR_RETURN(const bool is_complete, HasStatisticsOfDefaults(file.data, schema));
     if (is_complete) return false;
   }

@@ -1,7 +1,7 @@
 // Which data files engines cannot read as they are, and their converted copies.
 //
 // A file is served as it is if its columns have the table's field ids and the physical types of the
-// specification, and all that it lacks are NULL.
+// specification, all that it lacks are NULL, and none has the name of another.
 //
 // Thread-safety: one thread. Ownership: borrows the load.
 #pragma once

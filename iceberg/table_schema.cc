@@ -157,11 +157,20 @@ absl::StatusOr<TableSchema> TableSchemas::At(SnapshotId at) const {
     const auto field = schema.fields.find(other.id);
     if (field != schema.fields.end()) NoteOtherVersion(other, interval.begin <= at, &field->second);
   }
+  std::multimap<std::pair<int64_t, std::string_view>, int64_t> ids_by_name;  // with the parent
+  for (const auto& [interval, other] : versions_) {
+    if (interval.begin <= at) ids_by_name.insert({{other.parent, other.name}, other.id});
+  }
   FileKey form("");
   for (const auto& [id, field] : schema.fields) {
     schema.has_converted_type |=
         field.type.has_value() && !IsStoredAsServed(TypeOfColumn(field.ducklake_type));
     schema.was_retyped |= field.was_retyped;
+    const auto [first, end] = ids_by_name.equal_range({field.parent, field.name});
+    if (std::any_of(first, end, [&, own = id](const auto& named) { return named.second != own; })) {
+      schema.has_reused_name = true;
+      form.Add(id).Add(field.name);
+    }
     if (field.initial_default.has_value()) schema.with_default.push_back(id);
     if (field.initial_default.has_value() || field.was_retyped || revived.contains(id)) {
       form.Add(id)

@@ -43,6 +43,7 @@ struct TableSchema {
   uint64_t form = 0;
   bool has_converted_type = false;  // no file stores it as it is served
   bool was_retyped = false;
+  bool has_reused_name = false;       // older files have another field under it
   std::vector<int64_t> with_default;  // the ids of these fields
   Json json;                          // the list of fields
   ColumnTree columns;                 // as the worker takes them

@@ -212,6 +212,17 @@ class IcebergTest(unittest.TestCase):
         self.add_file("other", "SELECT 3 AS y", "(FIELD_IDS {y: 1})")
         self.assert_agrees("y = 3")
 
+    def test_no_file_has_another_column_under_a_reused_name(self):
+        for change in "DROP x; ALTER TABLE t ADD x INT", "RENAME x TO z; ALTER TABLE t RENAME y TO x":
+            self.duck.sql("""CREATE OR REPLACE TABLE t AS SELECT 1 AS x, 2 AS y FROM range(20);
+                INSERT INTO t VALUES (3, 4)""")
+            self.assert_agrees()
+            self.duck.sql(f"ALTER TABLE t {change}")
+            self.assert_agrees("x IS NULL", "x = 2")
+            paths = self.engine.planned_paths()
+            self.assertEqual(self.duck.sql(f"""SELECT DISTINCT field_id FROM parquet_schema({paths})
+                WHERE name = 'x'"""), [(2 if "RENAME" in change else 3,)])
+
     def test_a_query_outlives_a_drop_and_a_checkpoint(self):
         self.duck.sql("""CALL lake.set_option('expire_older_than', '0 seconds');
             CALL lake.set_option('delete_older_than', '0 seconds');

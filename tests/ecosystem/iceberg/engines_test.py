@@ -70,6 +70,11 @@ class EnginesTest(unittest.TestCase):
             ALTER TABLE defaults ADD s VARCHAR DEFAULT 'none'; DELETE FROM defaults WHERE k < 20""")
         self.assert_agree("defaults")
 
+    def test_a_reused_name(self):
+        self.duck.sql(f"""CREATE TABLE reused AS SELECT range AS k, 1 AS n FROM range(50);
+            ALTER TABLE reused DROP n; ALTER TABLE reused ADD n BIGINT; INSERT INTO reused {ROWS}(60, 90)""")
+        self.assert_agree("reused")
+
     def test_added_files_with_hive_partitions(self):
         self.duck.sql(f"CREATE TABLE added AS {ROWS}(30)")
         for value in 0, 2:
