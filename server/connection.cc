@@ -501,10 +501,7 @@ void Connection::Tell(const Notification& notification) {
 }
 
 void Connection::NoteListen() {
-  if (!has_listened_.exchange(true)) {
-    context_.clients->AddListener();
-    subscription_ = context_.service->NoteListener(login_);
-  }
+  if (!has_listened_.exchange(true)) context_.clients->AddListener();
 }
 
 void Connection::SubscribeToSnapshots(const std::string& search_path) {

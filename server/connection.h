@@ -151,7 +151,6 @@ class Connection : public Client,
   std::atomic<Conversation*> conversation_ = nullptr;
   std::atomic<bool> has_listened_ = false;  // until then, no notification wakes it
   std::atomic<bool> is_closing_ = false;    // Close() has posted its work
-  std::shared_ptr<void> subscription_;      // see Service::NoteListener
   mutable std::mutex mutex_;                // of what follows
   std::string user_;
   std::string database_;

@@ -40,8 +40,6 @@ class Service {
   virtual void Identify(LoginRequest* /*request*/) const {}
   // A statement of the client has failed.
   virtual void NoteFailure(const LoginRequest& /*request*/, const absl::Status& /*error*/) {}
-  // The client runs its first LISTEN. Its connection keeps the result until it ends.
-  virtual std::shared_ptr<void> NoteListener(const LoginRequest& /*request*/) { return nullptr; }
   // Which lake's snapshots a LISTEN with this search path asks for; null: those of every lake.
   virtual std::unique_ptr<SnapshotSubscription> SubscribeToSnapshots(
       const LoginRequest& /*request*/, const std::string& /*search_path*/) {

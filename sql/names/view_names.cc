@@ -110,9 +110,8 @@ absl::Status QualifyViews(const LakeTransactionRef& lake, SessionTransaction* tr
   for (SystemRelation& shown : description->views) {
     const ViewDefinition* const view = definitions->FindView(shown.name);
     if (view == nullptr) continue;
-    const PathMeaning path = {
-        .schemas = schemas_of(view->search_path),
-        .chosen_lake = lake_of ? lake_of(view->search_path) : std::string(kPublicSchema)};
+    const PathMeaning path = {.schemas = schemas_of(view->search_path),
+                              .chosen_lake = lake_of(view->search_path)};
     if (path.schemas == session) continue;
     VARVE_ASSIGN_OR_RETURN(shown.definition, QualifiedQuery(shown.definition, path, transaction));
     if (ReadsChosenLake(shown.definition))

@@ -24,6 +24,6 @@ using LakeOfPath = std::function<std::string(std::string_view search_path)>;
 // since no name tells which lake it reads.
 absl::Status QualifyViews(const LakeTransactionRef& lake, SessionTransaction* transaction,
                           std::string_view session_path, const SchemasOfPath& schemas_of,
-                          LakeDescription* description, const LakeOfPath& lake_of = nullptr);
+                          LakeDescription* description, const LakeOfPath& lake_of);
 
 }  // namespace varve::sql
