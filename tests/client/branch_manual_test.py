@@ -28,7 +28,7 @@ class BranchManualTest(unittest.TestCase):
             on_main += main.sql("SELECT count(*), (SELECT sum(amount)::BIGINT FROM totals) FROM orders")
         self.assertEqual(answers, [[(0,), (4,)],
                                    [("EUR", 1500)],
-                                   [("main.orders", "delete, alter"), ("ci/pr-12",)],
+                                   [("main.orders", "delete, alter"), ("ci/pr-12/run-1",)],
                                    [(1000,)]])
         self.assertEqual(on_main, [(1000, None)] * 2 + [(2000, 20000)] * 6)
         server.varve("verify", "--files")

@@ -1,4 +1,4 @@
-"""The promises of docs/operations.md and the cookbook about files and retention, with DuckDB on a running server."""
+"""The promises of docs/retention.md and the cookbook about files and retention, with DuckDB on a running server."""
 
 import unittest
 
