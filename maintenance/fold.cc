@@ -16,6 +16,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/retained_cache.h"
 #include "lake/files/lake_storage.h"
+#include "lake/files/orphan_searches.h"
 #include "lake/table_statistics.h"
 #include "maintenance/column_changes.h"
 #include "maintenance/sort_order.h"
@@ -305,7 +306,8 @@ absl::Status FoldJob::ScheduleOutputs() {
   // Now, because the queue may be long, and writers wait during the commit.
   VARVE_ASSIGN_OR_RETURN(scheduled_, ReadDeletionQueue(*catalog_.LatestState(), directories_));
   std::erase_if(scheduled_, [&](const QueuedFile& file) { return !outputs.contains(file.path); });
-  return scheduled_.size() == outputs.size() ? absl::OkStatus() : OutputsAreTaken();
+  if (scheduled_.size() != outputs.size()) return OutputsAreTaken();
+  return MainOf(catalog_).listener<OrphanSearches>().WaitForEarlier(is_cancelled_);
 }
 
 absl::Status FoldJob::Upload(const proto::FoldOutput& output, const proto::FoldFile& file,

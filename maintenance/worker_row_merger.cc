@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "lake/files/lake_storage.h"
+#include "lake/files/orphan_searches.h"
 #include "maintenance/fold_outputs.h"
 #include "maintenance/job_folder.h"
 #include "maintenance/merge_answers.h"
@@ -18,6 +19,7 @@
 #include "maintenance/tables_in_merge.h"
 #include "maintenance/worker_process.h"
 #include "refs/merge/object_changes.h"
+#include "refs/open_refs.h"
 
 namespace varve {
 namespace {
@@ -244,6 +246,7 @@ class WorkerRowMerger : public RowMerger {
   }
 
   absl::Status Upload(const RowMergeResult& rows) override {
+    VARVE_RETURN_IF_ERROR(AnnounceUploads(rows));
     for (const auto& [path, file] : rows.uploads) {
       if (uploaded_.contains(path)) continue;
       const absl::Status status = folder_->Upload(scratch_->PathOf(file), path, /*model=*/"");
@@ -265,6 +268,17 @@ class WorkerRowMerger : public RowMerger {
 
  private:
   static absl::Status MayNotRead() { return absl::AbortedError("the rows have not been compared"); }
+
+  absl::Status AnnounceUploads(const RowMergeResult& rows) {
+    std::vector<std::string> paths;
+    for (const auto& [path, file] : rows.uploads) {
+      if (!uploaded_.contains(path)) paths.push_back(path);
+    }
+    if (paths.empty()) return absl::OkStatus();
+    auto& searches = MainOf(catalog_).listener<OrphanSearches>();
+    announcements_.push_back(searches.Announce(std::move(paths)));
+    return searches.WaitForEarlier(options_.is_cancelled);
+  }
 
   // The rows of a file that is not read can be found only in the same file.
   static absl::Status CheckWereCompared(const proto::MergeJob& job) {
@@ -427,6 +441,7 @@ class WorkerRowMerger : public RowMerger {
   std::set<std::string> downloaded_;
   std::set<std::string> uploaded_;
   std::set<std::string> kept_;
+  std::vector<OrphanSearches::Token> announcements_;
 };
 
 }  // namespace

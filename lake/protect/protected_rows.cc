@@ -217,7 +217,8 @@ absl::Status ProtectedRows::CheckNewFiles() {
     VARVE_RETURN_IF_ERROR(CheckNewFilesAreNotAboveDataPath(rows_));
     VARVE_RETURN_IF_ERROR(CheckFilesOfNewTables(rows_));
   }
-  VARVE_RETURN_IF_ERROR(CheckAddedFilesAreNotOfOtherLakes(catalog_, rows_, check_neighbors_));
+  if (check_neighbors_)
+    VARVE_RETURN_IF_ERROR(CheckBorrowsNothingOfNeighbors(rows_, check_neighbors_));
   if (knowledge_ == nullptr || knowledge_->has_written_there ||
       !(commit.Changes(kDataFile) || commit.Changes(kDeleteFile))) {
     return absl::OkStatus();
@@ -281,6 +282,14 @@ bool ProtectedRows::BeginCleanUp() const {
   const std::lock_guard<std::mutex> lock(holders_mutex_);
   if (clean_up_ == nullptr) clean_up_ = catalog_.listener<CleanUps>().Begin(rows_.base().csn());
   return clean_up_ != nullptr;
+}
+
+std::vector<std::string> ProtectedRows::BeginOrphanSearch() const {
+  const Catalog& main = catalog_.main() != nullptr ? *catalog_.main() : catalog_;
+  auto& searches = main.listener<OrphanSearches>();
+  const std::lock_guard<std::mutex> lock(holders_mutex_);
+  if (orphan_search_ == nullptr) orphan_search_ = searches.Begin();
+  return searches.AnnouncedPaths();
 }
 
 bool ProtectedRows::Alters(const RelationSchema& relation, const ScanOptions& options) const {
@@ -371,8 +380,12 @@ absl::StatusOr<std::unique_ptr<ScanOverlay>> ProtectedRows::OverlayOfKeepers(
     // A folder without files does no harm, while finding out whether any is held reads them all.
     return KeeperRows(relation, {{.is_relative = true}});
   }
+  const bool is_search =
+      relation->id == kDeleteFile && ReadsColumn(*relation, options, "path_is_relative");
+  const auto announced = is_search ? BeginOrphanSearch() : std::vector<std::string>();
   VARVE_ASSIGN_OR_RETURN(std::vector<ScheduledPath> paths, FindPathsToKeep(relation->id));
   VARVE_ASSIGN_OR_RETURN(const auto directories, TableDirectories::Load(rows_.base().state()));
+  for (const std::string& path : announced) paths.push_back(directories.ToScheduled(path));
   if (resolves_paths && relation->id == kDeleteFile && ReadsOnlyFiles(*relation, options)) {
     VARVE_RETURN_IF_ERROR(AddFilesOfServer(rows_.base(), &paths));
     if (has_listed_data_files_)

@@ -36,6 +36,7 @@
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "lake/files/clean_ups.h"
+#include "lake/files/orphan_searches.h"
 #include "lake/files/ownership.h"
 #include "lake/files/relocations.h"
 #include "lake/protect/backdated_deletes.h"
@@ -118,6 +119,8 @@ class ProtectedRows {
                                                                 const ScanOptions& options) const;
   // False: the transaction is too old to be shown any scheduled file (clean_ups.h).
   bool BeginCleanUp() const;
+  // Returns the full paths of the files that the server is writing.
+  std::vector<std::string> BeginOrphanSearch() const;
   ScanOptions WithUnretainedRows(ScanOptions options) const;
 
   absl::StatusOr<std::optional<std::string>> ReasonToSkip(const RelationRef& relation,
@@ -139,6 +142,7 @@ class ProtectedRows {
   mutable std::mutex holders_mutex_;
   mutable std::shared_ptr<const Holders> holders_;
   mutable std::optional<FileOwnership> ownership_;  // under holders_mutex_
+  mutable OrphanSearches::Token orphan_search_;     // under holders_mutex_
   mutable CleanUps::Token clean_up_;                // under holders_mutex_
 };
 

@@ -65,6 +65,22 @@ class OpenTransactionsTest(unittest.TestCase):
             maintenance.result()
         self.assertEqual((duck.sql("SELECT count(range % 2) FROM t"), len(self.server.files())), ([(300,)], 1))
 
+    def test_the_server_writes_no_file_during_an_orphan_deletion(self):
+        duck, cleaner = self.server.attach(), self.server.attach()
+        duck.sql("""CREATE TABLE t AS FROM range(100); DELETE FROM t WHERE range < 20; INSERT INTO t VALUES (100);
+            CALL lake.set_option('delete_older_than', '1 day')""")
+        for operation in ("restore", "t", "--to=1"), ("maintenance", "apply"):
+            files = self.server.files()
+            cleaner.sql("BEGIN; CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
+            with ThreadPoolExecutor() as pool:
+                done = pool.submit(self.server.varve, *operation)
+                time.sleep(1.5)
+                self.assertEqual(self.server.files(), files)
+                cleaner.sql("COMMIT")
+                done.result()
+            self.assertNotEqual(self.server.files(), files)
+        self.assertEqual(duck.sql("SELECT sum(range)::INT FROM t"), [(4950,)])
+
     def test_a_flush_beside_an_excision_of_its_rows(self):
         duck, rival = self.server.attach(), self.server.attach()
         duck.sql("CREATE TABLE t AS SELECT range AS id FROM range(40); DELETE FROM t WHERE id < 20;"
