@@ -89,8 +89,10 @@ absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due, absl
   VARVE_ASSIGN_OR_RETURN(std::vector<QueuedFile> queue,
                          ReadDeletionQueue(*view.state(), directories));
   std::vector<QueuedFile> due = FilesDue(std::move(queue), directories, is_due);
-  VARVE_RETURN_IF_ERROR(
-      DecideHolds(view, directories, FindHolders(*catalog, *view.state(), absl::Now()), &due));
+  if (due.empty()) return false;
+  std::vector<FileHolder> holders = FindHolders(*catalog, *view.state(), absl::Now());
+  VARVE_ASSIGN_OR_RETURN(holders.emplace_back(), HolderOfOtherLakes(*catalog, view));
+  VARVE_RETURN_IF_ERROR(DecideHolds(view, directories, holders, &due));
   std::erase_if(due, [](const QueuedFile& file) { return file.hold != FileHold::kNone; });
   if (due.empty()) return false;
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> folder, OpenLakeFolder(view));

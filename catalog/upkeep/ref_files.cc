@@ -55,8 +55,8 @@ class RefFileDecoder {
     file.id = NumberOf(id);
     file.path = *std::move(whole);
     file.bytes = NumberOf(bytes).value_or(0);
-    // The queue has no mapping.
-    file.is_added = is_queue ? !IsClientFile(file.path) : !mapping.is_null();
+    // The queue has no mapping. A table that moves here brings the full paths of its files.
+    file.is_added = is_queue ? !IsClientFile(file.path) : !mapping.is_null() || !relative;
     files->push_back(std::move(file));
     return absl::OkStatus();
   }

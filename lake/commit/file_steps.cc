@@ -21,6 +21,7 @@
 #include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/files/file_gate.h"
+#include "lake/files/other_lakes.h"
 #include "lake/files/ownership.h"
 #include "lake/guard/invariants.h"
 #include "lake/guard/moved_tables.h"
@@ -308,14 +309,22 @@ absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* row
 absl::Status InheritAddedFiles(const Catalog& catalog, RowTransaction* rows) {
   if (catalog.main() != nullptr || !HasFileRowsAndQueue(*rows)) return absl::OkStatus();
   std::string newest;
-  VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachWritten(kDataFile, [&](const VisitedRow& row) {
+  std::vector<std::string>
+      borrowed;  // also those that end, which an earlier release may have added
+  const auto note = [&](const VisitedRow& row) {
     if (IsAddedFile(row) && TimeOfPath(row.Text("path")) > TimeOfPath(newest))
       newest = row.Text("path");
+    if (IsBorrowedFile(row)) borrowed.emplace_back(row.Text("path"));
     return absl::OkStatus();
-  }));
-  if (newest.empty()) return absl::OkStatus();
-  rows->AddCommitStep(
-      [&catalog, newest](Commit& commit) { return InheritAddedFile(catalog, newest, &commit); });
+  };
+  for (const RelationId relation : kFileRelations) {
+    VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachWritten(relation, note));
+  }
+  if (newest.empty() && borrowed.empty()) return absl::OkStatus();
+  rows->AddCommitStep([&catalog, newest, borrowed = std::move(borrowed)](Commit& commit) {
+    for (const std::string& path : borrowed) NoteBorrowedFile(path, &commit);
+    return InheritAddedFile(catalog, newest, &commit);
+  });
   return absl::OkStatus();
 }
 

@@ -44,6 +44,23 @@ void AddFoldersAbove(std::string_view folder, std::set<std::string>* above) {
   }
 }
 
+// As the path is spelled, and without its links and dots.
+std::set<std::string> FoldersAbove(std::string_view path) {
+  std::set<std::string> above;
+  AddFoldersAbove(path, &above);
+  if (!SplitObjectPath(path).has_value()) {
+    std::error_code error;
+    const std::filesystem::path plain = std::filesystem::canonical(path, error);
+    if (!error) AddFoldersAbove(plain.string(), &above);
+  }
+  return above;
+}
+
+// By the name alone, which is unique and which no relocation changes.
+std::string BorrowedFileKey(std::string_view path) {
+  return StrCat("borrowed_file/", FileNameOf(path));
+}
+
 absl::Status RefuseOrphanSearch(std::string_view folder) {
   return absl::FailedPreconditionError(
       StrCat("another lake has files in ", folder,
@@ -73,14 +90,7 @@ absl::StatusOr<std::optional<std::string>> FindEnclosingLake(const Catalog& cata
                                                              const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-  std::set<std::string> above;
-  AddFoldersAbove(data_path, &above);
-  if (!SplitObjectPath(data_path).has_value()) {
-    std::error_code error;
-    const std::filesystem::path plain = std::filesystem::canonical(data_path, error);
-    if (!error) AddFoldersAbove(plain.string(), &above);
-  }
-  for (const std::string& folder : above) {
+  for (const std::string& folder : FoldersAbove(data_path)) {
     // The server's rights may end at the data path.
     const absl::StatusOr<FoundRecords> found = ReadOwnerRecords(folder, view, lineage);
     if (absl::IsUnavailable(found.status())) {
@@ -119,6 +129,11 @@ std::string ExplainForeignFile(std::string_view path) {
                 "run 'varve adopt' if no other lake has files in the data path");
 }
 
+void NoteBorrowedFile(std::string_view path, Commit* commit) {
+  assert(IsClientFile(path));
+  commit->PutDefault(BorrowedFileKey(path), "");
+}
+
 absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const ReadView& view) {
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
@@ -133,33 +148,18 @@ absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const Read
     }
     return entry->second;
   };
-  const auto needs = [=](const FileInQueue& file) {
-    const std::string_view path = WithoutFileScheme(file.path);
-    if (!IsClientFile(path) || path.starts_with(WithoutFileScheme(data_path))) return false;
-    std::set<std::string> above;
-    AddFoldersAbove(path, &above);
-    return std::ranges::any_of(above, is_of_another);
+  const auto needs = [=,
+                      aliases = std::make_shared<PathAliases>(data_path)](const FileInQueue& file) {
+    if (!IsClientFile(file.path)) return false;
+    if (aliases->AsListed(file.path).starts_with(data_path)) {
+      const auto note = view.state()->GetDefault(BorrowedFileKey(file.path));
+      if (note.ok() && !note->has_value()) return false;
+    }
+    return std::ranges::any_of(FoldersAbove(WithoutFileScheme(file.path)), is_of_another);
   };
   return FileHolder{.description = "the lake in whose data path it lies",
                     .release = "delete it by hand once that lake does not need it",
                     .needs = needs};
-}
-
-absl::StatusOr<std::optional<std::string>> FindFileInSharedFolder(
-    const Catalog& catalog, const ReadView& view, std::span<const std::string> paths) {
-  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
-  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
-  std::set<std::string> seen;
-  for (const std::string& path : paths) {
-    std::set<std::string> above;
-    AddFoldersAbove(path, &above);
-    for (const std::string& folder : above) {
-      if (!folder.starts_with(data_path) || !seen.insert(folder).second) continue;
-      const FoundRecords found = ReadOwnerRecords(folder, view, lineage).value_or(FoundRecords());
-      if (folder == data_path ? !found.others.empty() : NamesAnother(found, lineage)) return path;
-    }
-  }
-  return std::nullopt;
 }
 
 absl::Status CheckIsAloneInDataPath(const Catalog& catalog, const ReadView& view) {

@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
+#include "catalog/commit.h"
 #include "catalog/read_view.h"
 #include "catalog/upkeep/file_holders.h"
 
@@ -35,14 +36,13 @@ absl::StatusOr<std::optional<std::string>> FindForeignFile(const Catalog& catalo
 // Why such a file keeps all orphans, and the remedy.
 std::string ExplainForeignFile(std::string_view path);
 
-// Holds the files outside the data path that another lake has written in its own, as those of a
-// table that has moved here. That lake's refs and backups may need them. For one thread.
-absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const ReadView& view);
+// For a commit of main that names a `ducklake-*` file which the lake may not have written: an added
+// one, or one of a table that has moved here. The note is never removed.
+void NoteBorrowedFile(std::string_view path, Commit* commit);
 
-// One of `paths` that lies in the data path, but also in that of another lake which is the same or
-// below it. nullopt: there is none. That holder does not cover such a file.
-absl::StatusOr<std::optional<std::string>> FindFileInSharedFolder(
-    const Catalog& catalog, const ReadView& view, std::span<const std::string> paths);
+// Holds the `ducklake-*` files that are borrowed or outside the data path, and lie in that of
+// another lake. That lake, its refs or its backups may need them. For one thread.
+absl::StatusOr<FileHolder> HolderOfOtherLakes(const Catalog& catalog, const ReadView& view);
 
 // FailedPrecondition: another lake has its record in, above or below the data path, which this
 // lists, or there is a foreign file.

@@ -1,6 +1,7 @@
 #include "lake/protect/new_files.h"
 
 #include <algorithm>
+#include <cassert>
 #include <cstdint>
 #include <filesystem>
 #include <optional>
@@ -16,7 +17,6 @@
 #include "catalog/upkeep/named_files.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/files/lake_storage.h"
-#include "lake/files/other_lakes.h"
 #include "lake/files/owner_record.h"
 #include "objects/data_bucket.h"
 #include "objects/data_folder.h"
@@ -151,19 +151,17 @@ absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
   return false;
 }
 
-absl::Status CheckAddedFilesAreNotOfOtherLakes(
-    const Catalog& catalog, const RowTransaction& rows,
-    const std::function<absl::Status()>& check_neighbors) {
+absl::Status CheckBorrowsNothingOfNeighbors(const RowTransaction& rows,
+                                            const std::function<absl::Status()>& check_neighbors) {
+  assert(check_neighbors != nullptr);
   const CommitView commit(&rows);
   const ReadView& base = rows.base();
   if (!commit.adds_one_snapshot() || !CheckHasLake(*base.state()).ok()) return absl::OkStatus();
   std::optional<PathAliases> aliases;
   std::string data_path;
-  std::vector<std::string> added;  // in the data path
-  const auto note = [&](const VisitedRow& file) -> absl::Status {
-    // A table that moves here brings the full paths of its files.
-    const bool is_given = IsAddedFile(file) || file.Value("path_is_relative") == Datum::Bool(false);
-    if (file.begin() <= base.last_snapshot() || !is_given || !IsClientFile(file.Text("path"))) {
+  std::optional<std::string> borrowed;  // the first in the data path
+  const auto find = [&](const VisitedRow& file) -> absl::Status {
+    if (borrowed.has_value() || file.begin() <= base.last_snapshot() || !IsBorrowedFile(file)) {
       return absl::OkStatus();
     }
     if (!aliases.has_value()) {
@@ -172,19 +170,17 @@ absl::Status CheckAddedFilesAreNotOfOtherLakes(
     }
     VARVE_ASSIGN_OR_RETURN(const auto folder, FolderOfTable(commit, data_path, file.Key(0)));
     std::string path = aliases->AsListed(PathOfRow(folder, file));
-    if (path.starts_with(data_path)) added.push_back(std::move(path));
+    if (path.starts_with(data_path)) borrowed = std::move(path);
     return absl::OkStatus();
   };
   for (const RelationId relation : kFileRelations) {
-    VARVE_RETURN_IF_ERROR(commit.ForEachWritten(relation, note));
+    VARVE_RETURN_IF_ERROR(commit.ForEachWritten(relation, find));
   }
-  if (added.empty()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(auto shared, FindFileInSharedFolder(catalog, base, added));
-  if (!shared.has_value() && check_neighbors && !check_neighbors().ok()) shared = added.front();
-  if (!shared.has_value()) return absl::OkStatus();
-  return absl::FailedPreconditionError(StrCat(
-      "nothing was committed: ", *shared, " may be a file of another lake in this data path, ",
-      "which this lake would later delete; copy the file under another name, or copy the table"));
+  if (!borrowed.has_value() || check_neighbors().ok()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat("nothing was committed: ", *borrowed,
+             " may be a file of another lake in this data path, which this lake would later "
+             "delete; add a copy of it under another name"));
 }
 
 absl::Status CheckNewFilesAreNotAboveDataPath(const RowTransaction& rows) {

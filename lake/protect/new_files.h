@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "catalog/commit_view.h"
 #include "catalog/row_transaction.h"
+#include "catalog/upkeep/path_aliases.h"
 
 namespace varve {
 
@@ -19,17 +20,23 @@ inline bool IsAddedFile(const VisitedRow& row) {
   return row.relation().id == kDataFile && !row.Value("mapping_id").is_null();
 }
 
+// Named like the lake's own files, but perhaps another lake's. A table that moves here brings the
+// full paths of its files.
+inline bool IsBorrowedFile(const VisitedRow& row) {
+  return (IsAddedFile(row) || row.Value("path_is_relative") == Datum::Bool(false)) &&
+         IsClientFile(row.Text("path"));
+}
+
 // FailedPrecondition: a new file of the transaction lies only in a former data path. Returns true
 // once it has found one that lies in none: then the client need not be checked again.
 absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
                                                 std::span<const std::string> former);
 
-// FailedPrecondition: ducklake_add_data_files or the move of a table registers a file that this
-// lake would later delete as its own, while another lake may have written it. `check_neighbors`
-// fails if one of the same database shares the data path; it may be null.
-absl::Status CheckAddedFilesAreNotOfOtherLakes(
-    const Catalog& catalog, const RowTransaction& rows,
-    const std::function<absl::Status()>& check_neighbors);
+// FailedPrecondition: the transaction borrows a file in the data path, and `check_neighbors` fails.
+// That is, a lake of the same database shares the path; it may have no owner record, by which its
+// files would be held (lake/files/other_lakes.h).
+absl::Status CheckBorrowsNothingOfNeighbors(const RowTransaction& rows,
+                                            const std::function<absl::Status()>& check_neighbors);
 
 // ducklake-sdk leaves out the last folder of a data path that is not a URL.
 absl::Status CheckNewFilesAreNotAboveDataPath(const RowTransaction& rows);

@@ -36,20 +36,64 @@ class SharedDataPathTest(unittest.TestCase):
                                        f"CALL ducklake_delete_orphaned_files('{name}', cleanup_all => true)")
             self.assertEqual(len(server.files()), 2)
 
-    def test_no_lake_adds_a_file_of_another_that_it_would_delete(self):
-        for database, folder in ("lake", ""), ("lake", "inner/"), ("other", ""), ("other", "inner/"):
-            with self.subTest(database=database, folder=folder), Server() as server:
+    def test_no_lake_adds_a_file_of_its_neighbor(self):
+        for folder in "", "inner/":
+            with self.subTest(folder), Server() as server:
                 duck = server.attach()
-                duck.sql(f"""ATTACH 'ducklake:postgres:{server.conninfo(database)}' AS b (METADATA_SCHEMA 'b',
+                duck.sql(f"""ATTACH 'ducklake:postgres:{server.conninfo()}' AS b (METADATA_SCHEMA 'b',
                     DATA_PATH '{server.data_path()}/{folder}'); CREATE TABLE b.t AS FROM range(50);
                     CREATE TABLE copy (range BIGINT)""")
                 file, = server.files()
-                if database == "other":
-                    server.varve("adopt", lake="other")
                 add = "CALL ducklake_add_data_files('lake', 'copy', '{}')".format
                 self.assertRaisesRegex(CommandError, "may be a file of another lake", duck.sql, add(file))
                 duck.sql(add(shutil.copy(file, server.data_path() / "copy.parquet")))
                 self.assertEqual(duck.sql("SELECT count(*) FROM copy"), [(50,)])
+
+
+class BorrowedFileTest(unittest.TestCase):
+    """Lake b adds a file of lake a, and gives it up again."""
+
+    def setUp(self):
+        self.server = self.enterContext(Server("--write-delete-files"))
+
+    def check(self, case, of_a, of_b, spelling="{a}/main/t", relocation=None):
+        root = self.server.folder / case
+        a, b = root / of_a, root / of_b
+        duck = self.server.new_shell()
+        for name, folder in ("a", a), ("b", b):
+            duck.sql(f"""ATTACH 'ducklake:postgres:{self.server.conninfo(f"{case}_{name}")}' AS {name}
+                (DATA_PATH '{folder}/'); CREATE TABLE {name}.{"t" if name == "a" else "own"} AS FROM range(50)""")
+        borrowed, = (a / "main/t").glob("*.parquet")
+        for folder in root, b:
+            (folder / "link").symlink_to(a / "main")
+        path = f"{spelling.format(a=a, b=b, root=root)}/{borrowed.name}"
+        duck.sql(f"CREATE TABLE b.copy (range BIGINT); CALL ducklake_add_data_files('b', 'copy', '{path}')")
+        if relocation is not None:
+            shutil.copytree(b / "main", root / relocation / "main", dirs_exist_ok=True)
+            b = root / relocation
+            self.server.varve("relocate", f"{b}/", lake=f"{case}_b")
+            duck.sql(f"DETACH b; ATTACH 'ducklake:postgres:{self.server.conninfo(f'{case}_b')}' AS b")
+        duck.sql("""DROP TABLE b.copy; DROP TABLE b.own; CALL b.set_option('delete_older_than', '0 seconds');
+            CALL ducklake_expire_snapshots('b', older_than => now())""")
+        self.server.varve("maintenance", "apply", lake=f"{case}_b")
+        duck.sql("CALL ducklake_cleanup_old_files('b', cleanup_all => true)")
+        self.assertEqual(duck.sql("SELECT sum(range)::INT FROM a.t"), [(1225,)], case)
+        self.assertEqual(list((b / "main/own").glob("*.parquet")), [], case)
+
+    def test_wherever_the_data_paths_lie(self):
+        self.check("same", "x", "x")
+        self.check("around", "x/inner", "x")
+        self.check("inside", "x", "x/main")
+        self.check("beside", "x", "y")
+
+    def test_however_it_is_spelled(self):
+        self.check("dots", "x", "y", "{b}/../x/main/t")
+        self.check("inner_link", "x", "y", "{b}/link/t")
+        self.check("outer_link", "x", "y", "{root}/link/t")
+
+    def test_after_a_relocation(self):
+        self.check("onto", "x", "y", relocation="x")
+        self.check("over", "x/inner", "y", relocation="x")
 
 
 class MetadataSchemaTest(unittest.TestCase):

@@ -103,15 +103,17 @@ class SdkTest(unittest.TestCase):
         self.assertEqual(self.server.sql("SELECT held_by FROM varve.held_files"),
                          [("the lake in whose data path it lies",)])
 
-    def test_a_table_does_not_move_to_a_lake_that_would_delete_its_files(self):
-        self.sdk(f"""
-            connect().table("t").write_polars(rows(range(50)))
-            ducklake.create(url("beside"), data_path="{self.server.data_path()}/")
-            ducklake.create(url("around"), data_path="{self.server.folder}/")""")
-        for target in "beside", "around":
-            move = f"lake = connect(); lake.move_tables([lake.table('t')], connect('{target}'))"
-            self.assertRaisesRegex(Exception, "may be a file of another lake", self.sdk, move)
-        self.assertEqual(self.duck("SELECT count(*) FROM t"), [(50,)])
+    def test_a_lake_with_an_overlapping_data_path_spares_the_files_of_a_moved_table(self):
+        data = self.server.data_path()
+        for target, folder in ("beside", data), ("around", data.parent), ("inside", data / "main"):
+            self.duck("CREATE TABLE m AS SELECT range AS id FROM range(50); DELETE FROM m WHERE id < 20")
+            self.server.varve("tag", "create", target)
+            self.sdk(f"""
+                lake = connect()
+                lake.move_tables([lake.table("m")], ducklake.create(url("{target}"), data_path="{folder}/"))""")
+            self.duck("""DROP TABLE m; CALL ducklake_expire_snapshots('l', older_than => now());
+                CALL ducklake_cleanup_old_files('l', cleanup_all => true)""", target)
+            self.assertEqual(self.duck("SELECT min(id), count(id % 2) FROM m", f"lake@{target}"), [(20, 30)])
 
     def test_a_table_moves_only_without_dated_deletes(self):
         self.duck("INSERT INTO t (id) FROM range(100); DELETE FROM t WHERE id < 20; DELETE FROM t WHERE id < 40")
@@ -221,7 +223,7 @@ class SdkTest(unittest.TestCase):
             def write(writer):
                 table = connect().table("t")
                 for number in range(writer, 200, 4):
-                    with contextlib.suppress(Exception):
+                    with contextlib.suppress(BaseException):  # it may panic beside the first write
                         table.write_polars(rows([number] * {size}))
                         result.append(number)
             list(concurrent.futures.ThreadPoolExecutor(4).map(write, range(4)))""")
