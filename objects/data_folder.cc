@@ -262,20 +262,23 @@ class LocalFolder : public DataFolder {
   }
 
   absl::Status Put(std::string_view path, std::string_view bytes) override {
-    return Replace(
-        path, [&](const std::string& partial) { return Create(partial, bytes, /*model=*/""); });
+    return Replace(path, [&](const OpenFile& to) { return WriteBytes(to, bytes, path); });
   }
 
   absl::Status PutFile(const std::string& file, std::string_view path) override {
-    return Replace(path,
-                   [&](const std::string& partial) { return Upload(file, partial, /*model=*/""); });
+    return Replace(path, [&](const OpenFile& to) {
+      const OpenFile from(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+      return from.is_open() ? CopyBytes(from, to, path) : FileError("open", file);
+    });
   }
 
+  // `fill` may be called twice.
   absl::Status Replace(std::string_view path,
-                       absl::FunctionRef<absl::Status(const std::string& partial)> write) {
+                       absl::FunctionRef<absl::Status(const OpenFile&)> fill) {
+    if (TryCreateWhole(path, fill)) return absl::OkStatus();
     const std::string partial = StrCat(path, kPartialSuffix);
     VARVE_RETURN_IF_ERROR(Remove(partial));
-    VARVE_RETURN_IF_ERROR(write(partial));
+    VARVE_RETURN_IF_ERROR(Write(partial, /*model=*/"", fill));
     VARVE_ASSIGN_OR_RETURN(const Place place, Find(path));
     const int folder = place.folder.get();
     return ::renameat(folder, StrCat(place.name, kPartialSuffix).c_str(), folder,
@@ -366,6 +369,27 @@ class LocalFolder : public DataFolder {
     }
     if (!status.ok()) ::unlinkat(place.folder.get(), place.name.c_str(), 0);
     return status;
+  }
+
+  // Without a temporary name: DuckDB's search for orphans fails if a file that it has listed is
+  // gone. False also if the file exists, or the file system has no O_TMPFILE.
+  bool TryCreateWhole(std::string_view path,
+                      absl::FunctionRef<absl::Status(const OpenFile&)> fill) const {
+    const absl::StatusOr<Place> place = Find(path, /*makes_folders=*/true);
+    if (!place.ok()) return false;
+    const int folder = place->folder.get();
+    const char* const name = place->name.c_str();
+    struct stat facts {};
+    if (::fstatat(folder, name, &facts, AT_SYMLINK_NOFOLLOW) == 0 || ::fstat(folder, &facts) != 0) {
+      return false;
+    }
+    facts.st_mode &= DEFFILEMODE;
+    const OpenFile file(::openat(folder, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR));
+    const std::string link = StrCat("/proc/self/fd/", file.get());
+    return file.is_open() && CopyPermissions(facts, file, path).ok() && fill(file).ok() &&
+           ::fsync(file.get()) == 0 &&
+           ::linkat(AT_FDCWD, link.c_str(), folder, name, AT_SYMLINK_FOLLOW) == 0 &&
+           ::fsync(folder) == 0;
   }
 
   // Goes folder by folder, so that no link can be put in the way after a check.

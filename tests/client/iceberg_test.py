@@ -2,6 +2,7 @@
 
 import itertools
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import CommandError, iceberg, writing_server
 
@@ -222,6 +223,18 @@ class IcebergTest(unittest.TestCase):
             paths = self.engine.planned_paths()
             self.assertEqual(self.duck.sql(f"""SELECT DISTINCT field_id FROM parquet_schema({paths})
                 WHERE name = 'x'"""), [(2 if "RENAME" in change else 3,)])
+
+    def test_a_listing_finds_no_file_that_is_gone_after_the_load(self):
+        """DuckDB's search for orphans fails on such a file."""
+        self.duck.sql("CREATE TABLE t AS FROM range(100); DELETE FROM t WHERE range < 20; INSERT INTO t VALUES (1)")
+        listing = f"FROM glob('{self.server.data_path(self.lake)}/**')"
+        seen = set()
+        with ThreadPoolExecutor() as pool:
+            load = pool.submit(self.engine.load, "main", "t")
+            while not load.done():
+                seen.update(self.duck.sql(listing))
+            load.result()
+        self.assertEqual(seen - set(self.duck.sql(listing)), set())
 
     def test_a_query_outlives_a_drop_and_a_checkpoint(self):
         self.duck.sql("""CALL lake.set_option('expire_older_than', '0 seconds');
