@@ -309,8 +309,8 @@ absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* row
 absl::Status InheritAddedFiles(const Catalog& catalog, RowTransaction* rows) {
   if (catalog.main() != nullptr || !HasFileRowsAndQueue(*rows)) return absl::OkStatus();
   std::string newest;
-  std::vector<std::string>
-      borrowed;  // also those that end, which an earlier release may have added
+  // Also those that end, which an earlier release may have added.
+  std::vector<std::string> borrowed;
   const auto note = [&](const VisitedRow& row) {
     if (IsAddedFile(row) && TimeOfPath(row.Text("path")) > TimeOfPath(newest))
       newest = row.Text("path");
