@@ -175,7 +175,7 @@ test-asan: client packages ducklakepy
 test-tsan: client packages ducklakepy
 	$(call build,tsan)
 	@echo "== test (tsan)"
-	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" $(NO_ASLR) scripts/run_tests.sh tsan
+	@VARVE_MODEL_THREADS=1 JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" $(NO_ASLR) scripts/run_tests.sh tsan
 
 FUZZERS := columnar_file_fuzzer record_fuzzer protocol_fuzzer copy_reader_fuzzer statement_fuzzer
 fuzz: packages

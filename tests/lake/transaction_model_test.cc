@@ -2,9 +2,9 @@
 // lake (lake_model.h) in the order of their commits: the catalog must show the same at every
 // snapshot, and in every open transaction.
 //
-// VARVE_MODEL_SEED=N repeats the draws of a run (of several writers: not how they met);
-// VARVE_MODEL_ITERATIONS=N has each writer begin N transactions; VARVE_MODEL_TRACE=1 prints what
-// was committed.
+// VARVE_MODEL_SEED=N repeats a run; VARVE_MODEL_ITERATIONS=N has each writer begin N transactions;
+// VARVE_MODEL_TRACE=1 prints what was committed. With VARVE_MODEL_THREADS=1, several writers run in
+// threads, so that they also commit in groups; the seed then does not repeat how they met.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,11 +13,13 @@
 #include <array>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <random>
 #include <set>
 #include <string>
 #include <string_view>
@@ -212,14 +214,27 @@ class Writer {
       : catalog_(*catalog), lake_(seed, number), number_(number), history_(*history) {}
 
   void RunOne() {
+    Begin([] {});
+    if (is_open()) End();
+  }
+
+  bool is_open() const { return open_.has_value(); }
+
+  // A transaction with retries ends at once; `meanwhile` is called before each of its commits.
+  void Begin(const std::function<void()>& meanwhile) {
     if (lake_.OneIn(4)) {
-      RunWithRetries();
+      RunWithRetries(meanwhile);
       return;
     }
     absl::StatusOr<Transaction> transaction = BeginTransaction(&catalog_);
     ASSERT_TRUE(transaction.ok()) << transaction.status();
-    Attempt attempt;
-    Fill(*transaction, &attempt);
+    open_ = *std::move(transaction);
+    Fill(*open_, &attempt_);
+  }
+
+  void End() {
+    std::optional<Transaction> transaction = std::exchange(open_, std::nullopt);
+    Attempt attempt = std::exchange(attempt_, {});
     if (lake_.OneIn(10)) {
       transaction->Abort();
       ExpectEnded(*transaction);
@@ -237,7 +252,7 @@ class Writer {
   }
 
  private:
-  void RunWithRetries() {
+  void RunWithRetries(const std::function<void()>& meanwhile) {
     std::optional<Attempt> last;
     CommitMessage message = Message();
     const absl::StatusOr<CommitResult> result =
@@ -250,6 +265,7 @@ class Writer {
                            last.emplace();
                            Fill(transaction, &*last);
                            last->message = message;
+                           meanwhile();
                            return absl::OkStatus();
                          },
                          message, {.max_retries = 20, .first_wait = absl::Milliseconds(1)});
@@ -360,6 +376,8 @@ class Writer {
   RandomLake lake_;
   const int number_;
   Attempts& history_;
+  std::optional<Transaction> open_;
+  Attempt attempt_;  // of that one
 };
 
 // --- The comparison ------------------------------------------------------------------------------
@@ -380,18 +398,22 @@ class TransactionModel : public CatalogFixture {
     first_csn_ = catalog_->Current().csn();
   }
 
-  void Run(uint64_t seed, uint64_t transactions, bool threads) {
+  void Run(uint64_t seed, uint64_t transactions, bool overlap) {
     std::vector<Writer> writers;
     for (int i = 0; i < kWriters; ++i) {
       writers.emplace_back(catalog_.get(), seed * kWriters + static_cast<uint64_t>(i), i,
                            history_.get());
     }
-    if (!threads) {
+    if (!overlap) {
       for (uint64_t i = 0; i < transactions; ++i) {
         for (Writer& writer : writers) {
           writer.RunOne();
         }
       }
+      return;
+    }
+    if (NumberFromEnvironment("VARVE_MODEL_THREADS", 0) == 0) {
+      Interleave(seed, transactions * kWriters, writers);
       return;
     }
     std::vector<std::thread> running;
@@ -404,6 +426,25 @@ class TransactionModel : public CatalogFixture {
     }
     for (std::thread& thread : running) {
       thread.join();
+    }
+  }
+
+  static void Interleave(uint64_t seed, uint64_t transactions, std::vector<Writer>& writers) {
+    std::mt19937_64 random(seed);
+    const auto end_one = [&] {
+      if (Writer& writer = writers[random() % writers.size()]; writer.is_open()) writer.End();
+    };
+    while (transactions > 0 && !HasFailure()) {
+      Writer& writer = writers[random() % writers.size()];
+      if (writer.is_open()) {
+        writer.End();
+      } else {
+        writer.Begin(end_one);
+        --transactions;
+      }
+    }
+    for (Writer& writer : writers) {
+      if (writer.is_open()) writer.End();
     }
   }
 
@@ -667,6 +708,7 @@ TEST_F(TransactionModel, SeveralWritersLeaveWhatTheirCommitsSayOneAfterTheOther)
   }
   std::printf("%zu commits, %zu conflicts\n", commits, conflicts);
   EXPECT_GT(commits, kHistory);
+  EXPECT_GT(conflicts, 0U);
 }
 
 }  // namespace
