@@ -260,6 +260,14 @@ RandomLake::Operation RandomLake::DrawCompaction(int64_t table, const Rows& file
   for (const LakeRow& row : ReadOf(kDeleteFile, table)) {
     deleted_rows[NumberOf(row, "data_file_id")] += NumberOf(row, "delete_count");
   }
+  // The transaction may have drawn a smaller delete file. A rewrite would then bring rows back.
+  for (const LakeRow& row : History(kDeleteFile, table)) {
+    const auto deleted = deleted_rows.find(NumberOf(row, "data_file_id"));
+    if (!row.contains("end_snapshot") && deleted != deleted_rows.end() &&
+        deleted->second < NumberOf(row, "delete_count")) {
+      return std::nullopt;
+    }
+  }
   const RelationRef relation =
       transaction_->base().relations().FindByName(StrCat("ducklake_inlined_delete_", table));
   if (relation != nullptr) {
