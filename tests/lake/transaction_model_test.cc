@@ -14,10 +14,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <functional>
-#include <iterator>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <random>
 #include <set>
@@ -33,7 +31,8 @@
 #include "tests/catalog/support/catalog_fixture.h"
 #include "tests/environment.h"
 #include "tests/lake/lake_model.h"
-#include "tests/lake/random_lake.h"
+#include "tests/lake/model_lines.h"
+#include "tests/lake/random_writer.h"
 #include "tests/lake/support/lake_operation.h"
 #include "tests/lake/support/lake_script.h"
 #include "tests/seed.h"
@@ -41,7 +40,14 @@
 namespace varve {
 namespace {
 
-using Lines = std::vector<std::string>;
+using model::Attempt;
+using model::Attempts;
+using model::Describe;
+using model::Difference;
+using model::Lines;
+using model::LinesOf;
+using model::NameInModel;
+using model::Writer;
 
 uint64_t Seed() {
   static const uint64_t seed = [] {
@@ -50,73 +56,6 @@ uint64_t Seed() {
     return drawn;
   }();
   return seed;
-}
-
-constexpr std::string_view kInlinedData = "ducklake_inlined_data_";
-
-// --- The catalog in the model's words ------------------------------------------------------------
-
-// Under which name the model has a relation; empty: it has not.
-std::string NameInModel(std::string_view relation) {
-  if (relation == "ducklake_inlined_data_tables" || relation == "ducklake_table_column_stats") {
-    return "";
-  }
-  if (relation.starts_with(kInlinedData)) {
-    const std::string_view table = relation.substr(kInlinedData.size());
-    return StrCat("inlined rows ", table.substr(0, table.find('_')));
-  }
-  return std::string(relation);
-}
-
-// A row as the model has it; false: it has not.
-bool ToModel(std::string_view relation, LakeRow* row) {
-  // New in DuckLake 1.1, and not modelled.
-  for (const char* column : {"row_group_count", "min_is_exact", "max_is_exact"}) {
-    row->erase(column);
-  }
-  if (relation == "ducklake_snapshot") {
-    row->erase("snapshot_time");
-    row->erase("next_catalog_id");
-    row->erase("next_file_id");
-  } else if (relation == "ducklake_snapshot_changes") {
-    row->erase("changes_made");
-  } else if (relation == "ducklake_metadata") {
-    return TextOf(*row, "key") != "created_by";
-  } else if (relation == "ducklake_files_scheduled_for_deletion") {
-    EXPECT_TRUE(row->contains("schedule_start"));
-    row->erase("schedule_start");
-    if (TextOf(*row, "path_is_relative") == "true") {
-      (*row)["path"] = StrCat("/lake/", TextOf(*row, "path"));
-    }
-    row->erase("path_is_relative");
-  }
-  return true;
-}
-
-Lines LinesOf(std::string_view relation, std::vector<LakeRow> rows) {
-  Lines lines;
-  for (LakeRow& row : rows) {
-    if (ToModel(relation, &row)) {
-      lines.push_back(LineOf(row));
-    }
-  }
-  std::sort(lines.begin(), lines.end());
-  return lines;
-}
-
-// What is in one list and not in the other, for messages.
-std::string Difference(const Lines& found, const Lines& expected) {
-  Lines differences;
-  const auto add = [&](const Lines& a, const Lines& b, const char* what) {
-    Lines only;
-    std::set_difference(a.begin(), a.end(), b.begin(), b.end(), std::back_inserter(only));
-    for (size_t i = 0; i < std::min<size_t>(only.size(), 4); ++i) {
-      differences.push_back(StrCat("  ", what, ": ", only[i]));
-    }
-  };
-  add(found, expected, "found   ");
-  add(expected, found, "expected");
-  return StrJoin(differences, "\n");
 }
 
 // The words of changes_made, split at the commas outside of quotes.
@@ -137,26 +76,6 @@ std::set<std::string> WordsOf(std::string_view text) {
   return words;
 }
 
-// --- The history ---------------------------------------------------------------------------------
-
-// A transaction that was begun, and what came of it.
-struct Attempt {
-  int writer = 0;
-  Csn base_csn = 0;
-  SnapshotId base_snapshot = 0;
-  std::vector<LakeOperation> operations;
-  // What a relation looked like in the transaction after some of its operations.
-  struct Sight {
-    size_t operations = 0;
-    std::string relation;
-    Lines lines;
-  };
-  std::vector<Sight> sights;
-  CommitMessage message;
-  std::optional<CommitResult> result;  // committed
-  bool conflict = false;
-};
-
 // Whether the one may be refused because of the other. Of operations only options are told apart:
 // they meet nothing but the same option.
 bool MayConflict(const Attempt& mine, const Attempt& theirs) {
@@ -173,212 +92,6 @@ bool MayConflict(const Attempt& mine, const Attempt& theirs) {
                               });
          });
 }
-
-class Attempts {
- public:
-  void Add(Attempt attempt) {
-    const std::lock_guard<std::mutex> lock(mutex_);
-    attempts_.push_back(std::move(attempt));
-  }
-  const std::vector<Attempt>& attempts() const { return attempts_; }
-
-  size_t commits() const {
-    return static_cast<size_t>(std::count_if(attempts_.begin(), attempts_.end(),
-                                             [](const auto& a) { return a.result.has_value(); }));
-  }
-  size_t conflicts() const {
-    return static_cast<size_t>(std::count_if(attempts_.begin(), attempts_.end(),
-                                             [](const auto& a) { return a.conflict; }));
-  }
-
- private:
-  std::mutex mutex_;
-  std::vector<Attempt> attempts_;
-};
-
-std::string Describe(const Attempt& attempt) {
-  std::string text =
-      StrCat("writer ", attempt.writer, ", base snapshot ", attempt.base_snapshot,
-             attempt.result.has_value() ? StrCat(", committed as ", attempt.result->snapshot)
-                                        : std::string());
-  for (const LakeOperation& operation : attempt.operations) {
-    StrAppend(&text, "\n    ", ToText(operation));
-  }
-  return text;
-}
-
-// Draws transactions of one writer and performs them.
-class Writer {
- public:
-  Writer(Catalog* catalog, uint64_t seed, int number, Attempts* history)
-      : catalog_(*catalog), lake_(seed, number), number_(number), history_(*history) {}
-
-  void RunOne() {
-    Begin([] {});
-    if (is_open()) End();
-  }
-
-  bool is_open() const { return open_.has_value(); }
-
-  // A transaction with retries ends at once; `meanwhile` is called before each of its commits.
-  void Begin(const std::function<void()>& meanwhile) {
-    if (lake_.OneIn(4)) {
-      RunWithRetries(meanwhile);
-      return;
-    }
-    absl::StatusOr<Transaction> transaction = BeginTransaction(&catalog_);
-    ASSERT_TRUE(transaction.ok()) << transaction.status();
-    open_ = *std::move(transaction);
-    Fill(*open_, &attempt_);
-  }
-
-  void End() {
-    std::optional<Transaction> transaction = std::exchange(open_, std::nullopt);
-    Attempt attempt = std::exchange(attempt_, {});
-    if (lake_.OneIn(10)) {
-      transaction->Abort();
-      ExpectEnded(*transaction);
-      history_.Add(std::move(attempt));
-      return;
-    }
-    if (lake_.OneIn(20)) {
-      const auto refused = transaction->Commit({.author = "w", .message = std::string("a\0b", 3)});
-      ASSERT_EQ(refused.status().code(), absl::StatusCode::kInvalidArgument) << refused.status();
-      ASSERT_TRUE(transaction->is_open());
-    }
-    const absl::StatusOr<CommitResult> result = transaction->Commit(attempt.message);
-    Finish(result, std::move(attempt));
-    ExpectEnded(*transaction);
-  }
-
- private:
-  void RunWithRetries(const std::function<void()>& meanwhile) {
-    std::optional<Attempt> last;
-    CommitMessage message = Message();
-    const absl::StatusOr<CommitResult> result =
-        RunInTransaction(&catalog_,
-                         [&](Transaction& transaction) {
-                           if (last.has_value()) {
-                             last->conflict = true;
-                             history_.Add(std::exchange(*last, {}));
-                           }
-                           last.emplace();
-                           Fill(transaction, &*last);
-                           last->message = message;
-                           meanwhile();
-                           return absl::OkStatus();
-                         },
-                         message, {.max_retries = 20, .first_wait = absl::Milliseconds(1)});
-    Finish(result, *std::move(last));
-  }
-
-  void Finish(const absl::StatusOr<CommitResult>& result, Attempt attempt) {
-    if (result.ok()) {
-      attempt.result = *result;
-    } else {
-      EXPECT_TRUE(absl::IsAborted(result.status())) << result.status() << "\n" << Describe(attempt);
-      EXPECT_THAT(std::string(MessageOf(result.status())), ::testing::HasSubstr("conflict"));
-      EXPECT_THAT(std::string(MessageOf(result.status())),
-                  ::testing::Not(::testing::HasSubstr("\n")));
-      attempt.conflict = true;
-    }
-    history_.Add(std::move(attempt));
-  }
-
-  CommitMessage Message() {
-    CommitMessage message;
-    if (lake_.OneIn(2)) {
-      message = {.author = StrCat("writer ", number_),
-                 .message = StrCat("thing ", lake_.Below(1000), " | ä")};
-    }
-    return message;
-  }
-
-  void Fill(Transaction& transaction, Attempt* attempt) {
-    lake_.Begin();
-    attempt->writer = number_;
-    attempt->base_csn = transaction.base().csn();
-    attempt->base_snapshot = transaction.base().last_snapshot();
-    attempt->message = Message();
-    for (uint64_t count = 1 + lake_.Below(6); count > 0; --count) {
-      if (lake_.OneIn(5)) {
-        Mistake(transaction);
-      }
-      std::optional<LakeOperation> operation = lake_.Draw(transaction);
-      if (!operation.has_value()) {
-        continue;
-      }
-      const absl::Status status = Perform(&*operation, &transaction);
-      // Whether another reader needs a file is not the transaction's to know.
-      const bool may_fail = operation->kind == LakeOperation::Kind::kRemoveScheduledFiles &&
-                            absl::IsFailedPrecondition(status);
-      if (!status.ok()) {
-        EXPECT_TRUE(may_fail) << status << "\n    " << ToText(*operation) << "\n  after "
-                              << Describe(*attempt);
-        continue;
-      }
-      lake_.Performed(*operation);
-      attempt->operations.push_back(*std::move(operation));
-      if (lake_.OneIn(3)) {
-        Look(transaction, attempt);
-      }
-    }
-  }
-
-  // An operation that is refused changes nothing.
-  void Mistake(Transaction& transaction) {
-    std::optional<RandomLake::Mistake> mistake = lake_.DrawMistake(transaction);
-    if (!mistake.has_value()) {
-      return;
-    }
-    const Lines before = Everything(transaction);
-    const absl::Status status = Perform(&mistake->operation, &transaction);
-    EXPECT_TRUE(std::find(mistake->codes.begin(), mistake->codes.end(), status.code()) !=
-                mistake->codes.end())
-        << status << "\n    " << ToText(mistake->operation);
-    EXPECT_THAT(std::string(MessageOf(status)), ::testing::Not(::testing::HasSubstr("\n")));
-    EXPECT_TRUE(transaction.is_open());
-    const Lines after = Everything(transaction);
-    EXPECT_TRUE(before == after) << ToText(mistake->operation) << " was refused, but changed\n"
-                                 << Difference(after, before);
-  }
-
-  static Lines Everything(const Transaction& transaction) {
-    Lines lines;
-    for (const RelationRef& relation : BuiltinRelations()) {
-      for (const LakeRow& row : ReadRows(transaction, relation)) {
-        lines.push_back(StrCat(relation->name, " ", LineOf(row)));
-      }
-    }
-    std::sort(lines.begin(), lines.end());
-    return lines;
-  }
-
-  void Look(const Transaction& transaction, Attempt* attempt) {
-    const RelationRef& relation = BuiltinRelations()[lake_.Below(BuiltinRelations().size())];
-    if (!NameInModel(relation->name).empty()) {
-      attempt->sights.push_back(
-          {.operations = attempt->operations.size(),
-           .relation = relation->name,
-           .lines = LinesOf(relation->name, ReadRows(transaction, relation))});
-    }
-  }
-
-  void ExpectEnded(Transaction& transaction) {
-    EXPECT_FALSE(transaction.is_open());
-    EXPECT_TRUE(absl::IsFailedPrecondition(transaction.CreateSchema("late").status()));
-    EXPECT_TRUE(absl::IsFailedPrecondition(transaction.Commit().status()));
-    EXPECT_TRUE(
-        absl::IsFailedPrecondition(transaction.Scan(BuiltinRelationById(kTable), {}).status()));
-  }
-
-  Catalog& catalog_;
-  RandomLake lake_;
-  const int number_;
-  Attempts& history_;
-  std::optional<Transaction> open_;
-  Attempt attempt_;  // of that one
-};
 
 // --- The comparison ------------------------------------------------------------------------------
 
