@@ -202,6 +202,26 @@ absl::Status MakeFolder(const OpenFile& parent, const std::string& name, std::st
   return ::fsync(parent.get()) == 0 ? absl::OkStatus() : FileError("sync", path);
 }
 
+absl::Status CopyLocalFile(const std::string& file, const OpenFile& to, std::string_view path) {
+  const OpenFile from(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  return from.is_open() ? CopyBytes(from, to, path) : FileError("open", file);
+}
+
+using FileFiller = absl::FunctionRef<absl::Status(const OpenFile&)>;
+
+// Without a model, the new file gets the permissions of its folder.
+absl::Status FillAndSync(const OpenFile& file, const OpenFile& folder,
+                         std::optional<struct stat> model, FileFiller fill, std::string_view path) {
+  if (!model.has_value()) {
+    if (::fstat(folder.get(), &model.emplace()) != 0)
+      return FileError("examine the folder of", path);
+    model->st_mode &= DEFFILEMODE;
+  }
+  VARVE_RETURN_IF_ERROR(CopyPermissions(*model, file, path));
+  VARVE_RETURN_IF_ERROR(fill(file));
+  return ::fsync(file.get()) == 0 ? absl::OkStatus() : FileError("sync", path);
+}
+
 class LocalFolder : public DataFolder {
  public:
   explicit LocalFolder(std::string root) : root_(std::move(root)) {}
@@ -256,9 +276,7 @@ class LocalFolder : public DataFolder {
 
   absl::Status Upload(const std::string& file, std::string_view path,
                       std::string_view model) override {
-    const OpenFile from(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!from.is_open()) return FileError("open", file);
-    return Write(path, model, [&](const OpenFile& to) { return CopyBytes(from, to, path); });
+    return Write(path, model, [&](const OpenFile& to) { return CopyLocalFile(file, to, path); });
   }
 
   absl::Status Put(std::string_view path, std::string_view bytes) override {
@@ -266,15 +284,11 @@ class LocalFolder : public DataFolder {
   }
 
   absl::Status PutFile(const std::string& file, std::string_view path) override {
-    return Replace(path, [&](const OpenFile& to) {
-      const OpenFile from(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-      return from.is_open() ? CopyBytes(from, to, path) : FileError("open", file);
-    });
+    return Replace(path, [&](const OpenFile& to) { return CopyLocalFile(file, to, path); });
   }
 
   // `fill` may be called twice.
-  absl::Status Replace(std::string_view path,
-                       absl::FunctionRef<absl::Status(const OpenFile&)> fill) {
+  absl::Status Replace(std::string_view path, FileFiller fill) {
     if (TryCreateWhole(path, fill)) return absl::OkStatus();
     const std::string partial = StrCat(path, kPartialSuffix);
     VARVE_RETURN_IF_ERROR(Remove(partial));
@@ -350,44 +364,31 @@ class LocalFolder : public DataFolder {
   }
 
   // Written under its own name: what a crash leaves is an orphan that DuckLake's clean-up knows.
-  absl::Status Write(std::string_view path, std::string_view model,
-                     absl::FunctionRef<absl::Status(const OpenFile&)> fill) const {
-    struct stat facts {};
-    if (!model.empty()) VARVE_RETURN_IF_ERROR(OpenRegular(model, &facts).status());
+  absl::Status Write(std::string_view path, std::string_view model, FileFiller fill) const {
+    std::optional<struct stat> facts;
+    if (!model.empty()) VARVE_RETURN_IF_ERROR(OpenRegular(model, &facts.emplace()).status());
     VARVE_ASSIGN_OR_RETURN(const Place place, Find(path, /*makes_folders=*/model.empty()));
-    if (model.empty()) {
-      if (::fstat(place.folder.get(), &facts) != 0) return FileError("examine the folder of", path);
-      facts.st_mode &= DEFFILEMODE;
-    }
     const OpenFile file(::openat(place.folder.get(), place.name.c_str(),
                                  O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
     if (!file.is_open()) return errno == EEXIST ? NameIsTaken(path) : FileError("create", path);
-    absl::Status status = CopyPermissions(facts, file, path);
-    if (status.ok()) status = fill(file);
-    if (status.ok() && (::fsync(file.get()) != 0 || ::fsync(place.folder.get()) != 0)) {
-      status = FileError("sync", path);
-    }
+    absl::Status status = FillAndSync(file, place.folder, facts, fill, path);
+    if (status.ok() && ::fsync(place.folder.get()) != 0) status = FileError("sync", path);
     if (!status.ok()) ::unlinkat(place.folder.get(), place.name.c_str(), 0);
     return status;
   }
 
   // Without a temporary name: DuckDB's search for orphans fails if a file that it has listed is
   // gone. False also if the file exists, or the file system has no O_TMPFILE.
-  bool TryCreateWhole(std::string_view path,
-                      absl::FunctionRef<absl::Status(const OpenFile&)> fill) const {
+  bool TryCreateWhole(std::string_view path, FileFiller fill) const {
     const absl::StatusOr<Place> place = Find(path, /*makes_folders=*/true);
     if (!place.ok()) return false;
     const int folder = place->folder.get();
     const char* const name = place->name.c_str();
     struct stat facts {};
-    if (::fstatat(folder, name, &facts, AT_SYMLINK_NOFOLLOW) == 0 || ::fstat(folder, &facts) != 0) {
-      return false;
-    }
-    facts.st_mode &= DEFFILEMODE;
+    if (::fstatat(folder, name, &facts, AT_SYMLINK_NOFOLLOW) == 0) return false;
     const OpenFile file(::openat(folder, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR));
     const std::string link = StrCat("/proc/self/fd/", file.get());
-    return file.is_open() && CopyPermissions(facts, file, path).ok() && fill(file).ok() &&
-           ::fsync(file.get()) == 0 &&
+    return file.is_open() && FillAndSync(file, place->folder, std::nullopt, fill, path).ok() &&
            ::linkat(AT_FDCWD, link.c_str(), folder, name, AT_SYMLINK_FOLLOW) == 0 &&
            ::fsync(folder) == 0;
   }
