@@ -15,7 +15,6 @@
 #include "lake/heal/report_table.h"
 #include "lake/row_merger.h"
 #include "maintenance/file_contents.h"
-#include "refs/open_refs.h"
 
 namespace varve::admin {
 namespace {

@@ -196,4 +196,9 @@ class Catalog {
   std::shared_ptr<TierMaintenance> maintenance_;  // uses state_, so it is destroyed first
 };
 
+// The main of a ref's catalog; a main is its own.
+inline const Catalog& MainOf(const Catalog& catalog) {
+  return catalog.main() == nullptr ? catalog : *catalog.main();
+}
+
 }  // namespace varve

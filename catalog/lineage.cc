@@ -157,7 +157,7 @@ absl::Status WriteLineage(const proto::Lineage& lineage, RowStore* store) {
 }  // namespace
 
 absl::StatusOr<proto::Lineage> ReadLineage(const Catalog& catalog) {
-  const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
+  const Catalog& main = MainOf(catalog);
   VARVE_ASSIGN_OR_RETURN(JudgedLineage judged, JudgeLineage(main, main.LatestState()));
   return std::move(judged.lineage);
 }

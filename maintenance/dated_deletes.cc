@@ -24,7 +24,6 @@
 #include "maintenance/retention_policy.h"
 #include "maintenance/worker_process.h"
 #include "objects/data_bucket.h"
-#include "refs/open_refs.h"
 #include "relations/id_columns.h"
 
 namespace varve {

@@ -21,7 +21,6 @@
 #include "maintenance/column_changes.h"
 #include "maintenance/sort_order.h"
 #include "refs/lifecycle.h"
-#include "refs/open_refs.h"
 
 namespace varve {
 namespace {

@@ -18,7 +18,6 @@
 #include "maintenance/fold_runner.h"
 #include "maintenance/narrowed_bounds.h"
 #include "maintenance/round_events.h"
-#include "refs/open_refs.h"
 
 namespace varve {
 namespace {

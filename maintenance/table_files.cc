@@ -11,7 +11,6 @@
 #include "lake/statistics/inlined_values.h"
 #include "lake/table_statistics.h"
 #include "maintenance/hive_path.h"
-#include "refs/open_refs.h"
 #include "relations/handle.h"
 #include "relations/inlined_names.h"
 

@@ -19,7 +19,6 @@
 #include "maintenance/tables_in_merge.h"
 #include "maintenance/worker_process.h"
 #include "refs/merge/object_changes.h"
-#include "refs/open_refs.h"
 
 namespace varve {
 namespace {

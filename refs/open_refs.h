@@ -27,11 +27,6 @@ absl::StatusOr<std::shared_ptr<Catalog>> OpenRef(Catalog* main, std::string_view
 absl::StatusOr<std::shared_ptr<Catalog>> OpenRef(const std::shared_ptr<Catalog>& main,
                                                  std::string_view name);
 
-// The main of a ref's catalog; a main is its own.
-inline const Catalog& MainOf(const Catalog& catalog) {
-  return catalog.main() == nullptr ? catalog : *catalog.main();
-}
-
 std::vector<std::shared_ptr<Catalog>> RefsThatAreOpen(const Catalog& main);
 
 // Runs `work`, which removes the ref, while no commit of the ref is under way.

@@ -22,7 +22,6 @@
 #include "lake/inspect/table_history.h"
 #include "lake/inspect/tier_stats.h"
 #include "refs/branch_doubts.h"
-#include "refs/open_refs.h"
 #include "refs/ref_name.h"
 #include "relations/relation_directory.h"
 #include "relations/row_reader.h"

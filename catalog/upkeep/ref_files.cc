@@ -56,7 +56,7 @@ class RefFileDecoder {
     file.path = *std::move(whole);
     file.bytes = NumberOf(bytes).value_or(0);
     // The queue has no mapping. A table that moves here brings the full paths of its files.
-    file.is_added = is_queue ? !IsClientFile(file.path) : !mapping.is_null() || !relative;
+    file.is_foreign = is_queue ? !IsClientFile(file.path) : !mapping.is_null() || !relative;
     files->push_back(std::move(file));
     return absl::OkStatus();
   }
@@ -196,8 +196,9 @@ absl::StatusOr<std::vector<RefFile>> OwnFilesOf(const CatalogState& main, const 
   // A file's id tells whether main had it at the fork.
   VARVE_ASSIGN_OR_RETURN(const auto fork, ReadForkState(main, ref));
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters, ReadCounters(fork, fork->last_snapshot));
-  std::erase_if(
-      files, [&](const RefFile& file) { return file.id < counters.next_file_id || file.is_added; });
+  std::erase_if(files, [&](const RefFile& file) {
+    return file.id < counters.next_file_id || file.is_foreign;
+  });
   VARVE_ASSIGN_OR_RETURN(const bool has_restored,
                          HasRestored(ViewOfRef(main, {.fork = ref.fork, .base = ref.base})));
   if (has_restored) VARVE_RETURN_IF_ERROR(RemoveFilesOf(fork, &files));
@@ -212,7 +213,7 @@ absl::StatusOr<bool> HasAddedFiles(const CatalogState& main, const Ref& ref) {
   RefDirectories directories(main, ReadRefState);
   std::vector<RefFile> files;
   VARVE_RETURN_IF_ERROR(AppendWrittenFiles(main, ref.fork, &directories, &files));
-  return std::ranges::any_of(files, &RefFile::is_added);
+  return std::ranges::any_of(files, &RefFile::is_foreign);
 }
 
 absl::StatusOr<std::vector<RefFile>> FilesOfRefs(const CatalogState& main) {

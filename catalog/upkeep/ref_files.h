@@ -19,10 +19,10 @@ namespace varve {
 
 struct RefFile {
   std::optional<int64_t> id;
-  std::string path;       // the full path
-  int64_t bytes = 0;      // 0: not known
-  Csn fork = 0;           // of a ref that names it
-  bool is_added = false;  // by ducklake_add_data_files, not written by a client
+  std::string path;         // the full path
+  int64_t bytes = 0;        // 0: not known
+  Csn fork = 0;             // of a ref that names it
+  bool is_foreign = false;  // not written for this ref: added, or brought by a table that moved
 };
 
 // The files that clients have written for the ref, also those that it has scheduled for deletion.

@@ -306,7 +306,7 @@ absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* row
   return absl::OkStatus();
 }
 
-absl::Status InheritAddedFiles(const Catalog& catalog, RowTransaction* rows) {
+absl::Status NoteForeignFiles(const Catalog& catalog, RowTransaction* rows) {
   if (catalog.main() != nullptr || !HasFileRowsAndQueue(*rows)) return absl::OkStatus();
   std::string newest;
   // Also those that end, which an earlier release may have added.

@@ -22,8 +22,8 @@ absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* row
 absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pending,
                                  RowTransaction* rows, const Commit* commit);
 
-// Files that a copy registers by ducklake_add_data_files may be its original's. Also notes the
-// borrowed files (lake/files/other_lakes.h).
-absl::Status InheritAddedFiles(const Catalog& catalog, RowTransaction* rows);
+// Notes the files that may be another lake's: borrowed ones (lake/files/other_lakes.h), and those
+// that a copy registers by ducklake_add_data_files.
+absl::Status NoteForeignFiles(const Catalog& catalog, RowTransaction* rows);
 
 }  // namespace varve

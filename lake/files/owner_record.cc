@@ -129,7 +129,7 @@ std::string LocationOfCatalog(const Catalog& main) {
 bool IsAtHomeOf(const OwnerRecord& record, const Catalog& catalog) {
   // The log of a metadata schema has its catalog's UUID in its name.
   static const std::regex of_schema("(/schemas/[^/]+)-[-0-9a-f]{36}$");
-  const std::string home = LocationOfCatalog(catalog.main() != nullptr ? *catalog.main() : catalog);
+  const std::string home = LocationOfCatalog(MainOf(catalog));
   return std::regex_replace(record.home, of_schema, "$1") ==
          std::regex_replace(home, of_schema, "$1");
 }

@@ -139,7 +139,7 @@ absl::Status TakeFormerDataPaths(const Catalog& main, const ReadView& view, bool
 // cannot tell, because it may merely lag.
 absl::StatusOr<bool> IsRolledBack(const Catalog& catalog, const std::string& data_path,
                                   const proto::Lineage& lineage) {
-  const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
+  const Catalog& main = MainOf(catalog);
   VARVE_ASSIGN_OR_RETURN(const auto position, main.LatestState()->GetDefault(kLogPositionKey));
   if (position.has_value() && !main.takes_commits()) return false;
   VARVE_ASSIGN_OR_RETURN(const Csn recorded, ReadProgressRecord(data_path, lineage));
@@ -328,7 +328,7 @@ absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit
 }
 
 void ClaimDataPathOnce(const Catalog& catalog) {
-  const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
+  const Catalog& main = MainOf(catalog);
   FirstClaim& claim = main.listener<FirstClaim>();
   const MutexLock lock(&claim.mutex);
   if (claim.csn.has_value() && !main.listener<Relocations>().HasMovedSince(*claim.csn)) return;

@@ -285,7 +285,7 @@ bool ProtectedRows::BeginCleanUp() const {
 }
 
 std::vector<std::string> ProtectedRows::BeginOrphanSearch() const {
-  const Catalog& main = catalog_.main() != nullptr ? *catalog_.main() : catalog_;
+  const Catalog& main = MainOf(catalog_);
   auto& searches = main.listener<OrphanSearches>();
   const std::lock_guard<std::mutex> lock(holders_mutex_);
   if (orphan_search_ == nullptr) orphan_search_ = searches.Begin();

@@ -29,7 +29,7 @@ namespace {
 constexpr SnapshotId kSuspectSnapshots = 256;
 
 std::string DoubtRecordPath(const Catalog& catalog) {
-  const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
+  const Catalog& main = MainOf(catalog);
   return StrCat(main.path(), "/", DoubtRecordName(catalog.LatestState()->ref.get()));
 }
 
@@ -112,7 +112,7 @@ absl::Status ReplicateDoubtRecords(Catalog* main,
 }
 
 absl::StatusOr<DoubtRecord> ReadReplicatedDoubtRecord(const Catalog& catalog) {
-  const Catalog& main = catalog.main() != nullptr ? *catalog.main() : catalog;
+  const Catalog& main = MainOf(catalog);
   VARVE_ASSIGN_OR_RETURN(
       const std::optional<std::string> text,
       main.LatestState()->GetDefault(DoubtRecordName(catalog.LatestState()->ref.get())));

@@ -18,7 +18,6 @@
 #include "catalog/catalog_state.h"
 #include "iceberg/served_folders.h"
 #include "iceberg/sweep.h"
-#include "refs/open_refs.h"
 #include "server/replies.h"
 #include "sql/transaction/chosen_lake.h"
 #include "sql/transaction/database.h"

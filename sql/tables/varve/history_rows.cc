@@ -12,7 +12,6 @@
 #include "lake/files/other_lakes.h"
 #include "lake/files/ownership.h"
 #include "lake/inspect/listing.h"
-#include "refs/open_refs.h"
 #include "refs/ref_id.h"
 #include "refs/ref_summary.h"
 #include "relations/handle.h"
