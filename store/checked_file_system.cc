@@ -1,9 +1,11 @@
 #include "store/checked_file_system.h"
 
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "base/strings.h"
+#include "store/early_writeback.h"
 #include "store/open_stores.h"
 #include "store/table_check.h"
 
@@ -32,7 +34,11 @@ class CheckedFileSystem : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* context) override {
-    return IfInPlace(name, [&] { return target()->NewWritableFile(name, options, file, context); });
+    rocksdb::IOStatus status =
+        IfInPlace(name, [&] { return target()->NewWritableFile(name, options, file, context); });
+    if (status.ok() && name.ends_with(".log"))
+      *file = std::make_unique<EarlyWritebackFile>(std::move(*file));
+    return status;
   }
 
   rocksdb::IOStatus ReopenWritableFile(const std::string& name, const rocksdb::FileOptions& options,
