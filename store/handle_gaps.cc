@@ -2,6 +2,7 @@
 
 #include "base/key_codec.h"
 #include "base/status.h"
+#include "store/iterator_pool.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -11,6 +12,7 @@ namespace {
 // Otherwise each key that comes out of order walks through all that a bulk change has deleted.
 constexpr uint64_t kMostTombstonesPerSeek = 32;
 constexpr int kStepsBeforeGapSeek = 2;  // where new keys alternate with stored ones
+constexpr size_t kPooledLookups = 8;
 
 // Whether an iterator that gave up among tombstones has passed every key with this prefix.
 bool GaveUpBehind(rocksdb::Iterator* it, std::string_view prefix) {
@@ -23,11 +25,9 @@ absl::StatusOr<bool> HasNoKeyWith(const StoreSnapshot& rows, Family family,
                                   std::string_view prefix) {
   const std::string upper = PrefixSuccessor(prefix);
   const rocksdb::Slice upper_slice(upper);
-  rocksdb::ReadOptions options = rows.read_options();
-  options.iterate_upper_bound = &upper_slice;
-  const std::unique_ptr<rocksdb::Iterator> it(
-      rows.store->db().NewIterator(options, rows.store->family(family)));
-  it->Seek(ToSlice(prefix));
+  const rocksdb::Slice lower_slice = ToSlice(prefix);
+  const auto it = NewRangeIterator(rows, family, &lower_slice, &upper_slice);
+  it->SeekToFirst();
   VARVE_RETURN_IF_ERROR(FromRocksDb(it->status(), "looking for free keys"));
   return !it->Valid();
 }
@@ -35,6 +35,9 @@ absl::StatusOr<bool> HasNoKeyWith(const StoreSnapshot& rows, Family family,
 }  // namespace
 
 absl::StatusOr<bool> HandleGaps::HasNone(Family family, std::string_view key) {
+  // A small commit has mostly read there already.
+  if (++lookups_ <= kPooledLookups && HasIteratorPool(rows_))
+    return HasNoKeyWith(rows_, family, key);
   Gap& gap = gaps_[static_cast<size_t>(family)];
   if (gap.it == nullptr) {
     rocksdb::ReadOptions options = rows_.read_options();

@@ -36,6 +36,7 @@ class HandleGaps {
 
   const StoreSnapshot& rows_;
   std::array<Gap, kNumFamilies> gaps_;
+  size_t lookups_ = 0;
 };
 
 }  // namespace varve

@@ -220,6 +220,10 @@ std::shared_ptr<IteratorPool> HoldIteratorPool(const StoreSnapshot& rows) {
   return FindPool(rows, /*creates=*/true);
 }
 
+bool HasIteratorPool(const StoreSnapshot& rows) {
+  return FindPool(rows, /*creates=*/false) != nullptr;
+}
+
 std::unique_ptr<rocksdb::Iterator> NewRangeIterator(const StoreSnapshot& rows, Family family,
                                                     const rocksdb::Slice* lower,
                                                     const rocksdb::Slice* upper) {

@@ -18,6 +18,7 @@ class IteratorPool;
 
 // nullptr for the view of a ref, whose iterators copy their bounds.
 std::shared_ptr<IteratorPool> HoldIteratorPool(const StoreSnapshot& rows);
+bool HasIteratorPool(const StoreSnapshot& rows);
 
 // An iterator from `lower` to before `upper`, which must outlive it.
 std::unique_ptr<rocksdb::Iterator> NewRangeIterator(const StoreSnapshot& rows, Family family,

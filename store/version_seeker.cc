@@ -7,7 +7,7 @@
 namespace varve {
 namespace {
 
-constexpr size_t kPointReadsFirst = 16;
+constexpr size_t kPointReadsFirst = 64;
 constexpr size_t kStepsPerSeek = 16;  // these cost about the same
 // A miss must not walk through all that a bulk change has deleted.
 constexpr uint64_t kMostTombstonesSkipped = 32;

@@ -48,15 +48,18 @@ absl::StatusOr<TableCorrector::Stored> TableCorrector::ReadStoredBefore() const 
   const ReadView& base = lake_.transaction().base();
   assert(base.state() == lake_.before());
   Stored stored;
-  VARVE_ASSIGN_OR_RETURN(auto counts, base.Get(*base.relations().FindById(kTableStats),
-                                               std::array{Datum::Int64(table_)}));
-  if (counts.has_value()) stored.counts = std::move(counts->values);
+  PointReader reader(base);
+  VersionedRow row;
+  VARVE_ASSIGN_OR_RETURN(const bool has_counts, reader.Get(*base.relations().FindById(kTableStats),
+                                                           std::array{Datum::Int64(table_)}, &row));
+  if (has_counts) stored.counts.emplace(row.values.values());
   const RelationRef bounds = base.relations().FindById(kTableColumnStats);
   for (const auto& [id, column] : columns_) {
     if (IsNestedType(column.type())) continue;
-    VARVE_ASSIGN_OR_RETURN(auto row,
-                           base.Get(*bounds, std::array{Datum::Int64(table_), Datum::Int64(id)}));
-    if (row.has_value()) stored.columns.emplace(id, std::move(row->values));
+    VARVE_ASSIGN_OR_RETURN(
+        const bool has_bounds,
+        reader.Get(*bounds, std::array{Datum::Int64(table_), Datum::Int64(id)}, &row));
+    if (has_bounds) stored.columns.emplace(id, Row(row.values.values()));
   }
   return stored;
 }

@@ -189,23 +189,28 @@ absl::Status CheckMessage(const ProtobufCMessage& message, std::string_view data
   return absl::OkStatus();
 }
 
+bool IsLeaf(const ProtobufCMessage& message) {
+  if (message.descriptor != &pg_query__node__descriptor) return false;
+  const PgQuery__Node__NodeCase kind = MemberAt<PgQuery__Node>(message).node_case;
+  return kind == PG_QUERY__NODE__NODE_A_CONST || kind == PG_QUERY__NODE__NODE_COLUMN_REF ||
+         kind == PG_QUERY__NODE__NODE_STRING;
+}
+
 void PushSubclauses(const ProtobufCMessage& message,
                     std::vector<const ProtobufCMessage*>* pending) {
   const ProtobufCMessageDescriptor& type = *message.descriptor;
-  if (&type == &pg_query__a__const__descriptor || &type == &pg_query__column_ref__descriptor ||
-      &type == &pg_query__string__descriptor) {
-    return;
-  }
+  const auto push = [pending](const ProtobufCMessage* item) {
+    if (item != nullptr && !IsLeaf(*item)) pending->push_back(item);
+  };
   // The fields of a Node are a union of pointers, so the first stands for all.
   const size_t count = &type == &pg_query__node__descriptor ? 1 : type.n_fields;
   for (const ProtobufCFieldDescriptor& field : std::span(type.fields, count)) {
     if (field.type != PROTOBUF_C_TYPE_MESSAGE) continue;
     if (field.label == PROTOBUF_C_LABEL_REPEATED) {
       const auto* const items = MemberAt<const ProtobufCMessage* const*>(message, field.offset);
-      pending->insert(pending->end(), items,
-                      items + MemberAt<size_t>(message, field.quantifier_offset));
-    } else if (const auto* const item = MemberAt<const ProtobufCMessage*>(message, field.offset)) {
-      pending->push_back(item);
+      std::for_each_n(items, MemberAt<size_t>(message, field.quantifier_offset), push);
+    } else {
+      push(MemberAt<const ProtobufCMessage*>(message, field.offset));
     }
   }
 }

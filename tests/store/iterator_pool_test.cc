@@ -5,11 +5,14 @@
 #include <memory>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
 
 #include "base/strings.h"
+#include "store/handle_gaps.h"
+#include "store/store_format.h"
 #include "tests/store/support/temp_dir.h"
 
 namespace varve {
@@ -102,6 +105,36 @@ TEST_F(IteratorPoolTest, ThreadsReadWhatBoundedIteratorsRead) {
   ExpectSameReads(pooled, plain, 1);
   const std::jthread other([&] { ExpectSameReads(pooled, plain, 2); });
   ExpectSameReads(pooled, plain, 3);
+}
+
+TEST_F(IteratorPoolTest, GapsAreThoseOfTheStoredKeys) {
+  const RelationSchema& relation = *BuiltinRelationById(kTableStats);
+  std::mt19937 random(1);
+  std::set<std::string> stored;
+  for (int round = 0; round < 60; ++round) {
+    rocksdb::WriteBatch batch;
+    const int first = static_cast<int>(random() % kKeys);
+    for (int i = first; i < first + 90; ++i) {
+      const std::string key = LiveKey(relation.id, KeyAt(i));
+      const bool puts = round % 3 > 0 && random() % 2 == 0;
+      ASSERT_TRUE((puts ? batch.Put(live(), key, "") : batch.Delete(live(), key)).ok());
+      stored.erase(KeyAt(i));
+      if (puts) stored.insert(KeyAt(i));
+    }
+    ASSERT_TRUE(store_->Write(&batch, /*sync=*/false).ok());
+    const StoreSnapshot rows = TakeSnapshot(store_);
+    const auto pool = round % 4 == 0 ? nullptr : HoldIteratorPool(rows);
+    for (int commit = 0; commit < 20; ++commit) {
+      HandleGaps gaps(rows);
+      for (int lookup = 0; lookup < 16; ++lookup) {
+        const std::string handle = KeyAt(static_cast<int>(random() % (kKeys + 100)));
+        const std::string prefix = handle.substr(0, handle.size() - random() % 2);
+        const auto next = stored.lower_bound(prefix);
+        ASSERT_EQ(gaps.IsFree(relation, prefix).value(),
+                  next == stored.end() || !next->starts_with(prefix));
+      }
+    }
+  }
 }
 
 TEST_F(IteratorPoolTest, EndsWithItsLastHolder) {
