@@ -9,6 +9,7 @@
 #include "catalog/row_changes.h"
 #include "lake/guard/violation.h"
 #include "lake/retract/commits_in_doubt.h"
+#include "lake/statistics/column_history_cache.h"
 #include "relations/inlined_names.h"
 #include "sql/tables/scan_conditions.h"
 #include "sql/tables/system/system_context.h"
@@ -128,6 +129,23 @@ class LakeReader : public BatchReader {
 
 constexpr size_t kInlinedSystemColumns = 3;  // row id, begin and end
 
+// nullopt: it depends on the schema version, whose lookup reads those of all tables.
+std::optional<bool> AlwaysHoldsText(const LakeTransaction& transaction, int64_t table,
+                                    std::string_view name) {
+  const auto columns = transaction.lake->catalog->listener<ColumnHistoryCache>().ReadStored(
+      transaction.rows.base().state(), table);
+  if (!columns.ok()) return std::nullopt;
+  bool has_text = false;
+  bool has_other = false;
+  for (const auto& [id, column] : **columns) {
+    for (const ColumnHistory::Version& version : column.versions) {
+      if (column.parent.has_value() || !EqualsIgnoreCase(version.name, name)) continue;
+      (version.type == "varchar" || version.type == "json" ? has_text : has_other) = true;
+    }
+  }
+  return has_text && has_other ? std::nullopt : std::optional(has_text);
+}
+
 // Every read of a table begins with the list of its files.
 absl::Status AwaitDeletesInDoubt(const LakeTransaction& transaction, const RelationSchema& relation,
                                  std::span<const Term> terms) {
@@ -229,6 +247,8 @@ bool LakeTransaction::HoldsText(int64_t table_id, int64_t schema_version,
   if (column.type.kind() != TypeKind::kVarchar && column.type.kind() != TypeKind::kJson) {
     return false;
   }
+  if (const std::optional<bool> always = AlwaysHoldsText(*this, table_id, column.name))
+    return *always;
   if (!inlined_types.AddTable(rows.base(), table_id).ok()) return false;
   const std::string type = inlined_types.TypeOf(table_id, schema_version, column.name);
   return type == "VARCHAR" || type == "JSON";

@@ -88,6 +88,17 @@ class InlinedValuesTest(unittest.TestCase):
         self.duck = self.server.attach()
         self.check_through_maintenance(tables)
 
+    def test_a_name_of_texts_and_of_blobs(self):
+        self.duck.sql("CREATE TABLE t (id INT, v VARCHAR, w BLOB)")
+        expected = []
+        for number, change in enumerate(["", "ALTER TABLE t ADD other INT", "ALTER TABLE t RENAME v TO was_v",
+                                         "ALTER TABLE t RENAME w TO V", "ALTER TABLE t RENAME was_v TO w"]):
+            self.duck.sql(f"{change}; INSERT INTO t VALUES ({number}, '\\x41ä', '\\x41\\xFF'{', 1' * (number > 0)})")
+            expected.append((number, r"\x41ä", r"A\xFF"))
+            self.assertEqual(self.duck.sql("SELECT #1, #2, #3::VARCHAR FROM t ORDER BY 1"), expected)
+        self.duck.sql("CALL ducklake_flush_inlined_data('lake')")
+        self.assertEqual(self.duck.sql("SELECT id, w, v::VARCHAR FROM t ORDER BY 1"), expected)
+
     def test_a_column_works_or_is_refused_by_name(self):
         reserved = ["ctid", "CTID", "row_id", "begin_snapshot", "end_snapshot", "_ducklake_row_id"]
         others = ["xmin", "cmax", "tableoid", "oid", "Mixed Case", "select", "c0", "n" * 63, "n" * 64, "ä" * 40]
