@@ -106,6 +106,10 @@ void JoinResult::TakeFirstPart(ColumnBatch* batch) {
   if (next_ == 0) parts_.pop_front();
 }
 
+bool JoinResult::IsInPart(const ResultPart& part, size_t output) const {
+  return part.computed[output] != nullptr || plan_.outputs[output].column.source == 0;
+}
+
 const ColumnVector& JoinResult::ColumnOf(const ResultPart& part, size_t output) const {
   if (part.computed[output] != nullptr) return *part.computed[output];
   const auto [source, column] = plan_.outputs[output].column;
@@ -114,17 +118,19 @@ const ColumnVector& JoinResult::ColumnOf(const ResultPart& part, size_t output) 
 }
 
 void JoinResult::CopyRows(ResultPart* part, std::span<const uint32_t> rows) {
-  for (size_t i = part->shapes.size(); i < types_.size(); ++i) {
-    const bool is_own = part->computed[i] != nullptr || plan_.outputs[i].column.source == 0;
-    part->shapes.push_back(is_own ? ShapeOf(ColumnOf(*part, i)) : ColumnShape::kAny);
+  for (size_t i = part->shapes.size(); i < types_.size(); ++i)
+    part->shapes.push_back(IsInPart(*part, i) ? ShapeOf(ColumnOf(*part, i)) : ColumnShape::kAny);
+  const JoinedBatch joined = part->joined.Select(rows);
+  for (size_t source = 1; source < joined.rows.size(); ++source) {
+    Selection& of_source = partners_[source];
+    of_source.insert(of_source.end(), joined.rows[source].begin(), joined.rows[source].end());
   }
-  JoinedBatch joined = part->joined.Select(rows);
-  if (part->has_whole_batch) joined.rows.front().assign(rows.begin(), rows.end());
   const Selection first_rows(rows.size(), 0);
   for (size_t i = 0; i < types_.size(); ++i) {
+    if (!IsInPart(*part, i)) continue;
     const ColumnVector& from = ColumnOf(*part, i);
     const std::span<const uint32_t> chosen =
-        part->computed[i] != nullptr ? rows : joined.rows[plan_.outputs[i].column.source];
+        part->computed[i] != nullptr || part->has_whole_batch ? rows : joined.rows.front();
     switch (part->shapes[i]) {
       case ColumnShape::kAny: AppendRows(from, chosen, unsorted_[i].get()); break;
       case ColumnShape::kConstant: unsorted_[i]->AppendSelected(from, first_rows); break;
@@ -149,6 +155,7 @@ void JoinResult::GatherSortedRows() {
     if (unsorted_[i].use_count() != 1) unsorted_[i] = std::make_shared<ColumnVector>(types_[i]);
     unsorted_[i]->Clear();
   }
+  partners_.assign(sources_.size(), {});
   gathered_ = next_ + count;
   uint32_t taken = 0;
   int64_t first = 0;
@@ -161,6 +168,11 @@ void JoinResult::GatherSortedRows() {
     }
     if (!rows.empty()) CopyRows(&part, rows);
     first = end;
+  }
+  for (size_t i = 0; i < types_.size(); ++i) {
+    if (IsInPart(parts_.front(), i)) continue;
+    AppendRows(ColumnOf(parts_.front(), i), partners_[plan_.outputs[i].column.source],
+               unsorted_[i].get());
   }
 }
 

@@ -46,6 +46,8 @@ class JoinResult {
   bool Next(ColumnBatch* batch);
 
  private:
+  // Otherwise all parts share the column.
+  bool IsInPart(const ResultPart& part, size_t output) const;
   const ColumnVector& ColumnOf(const ResultPart& part, size_t output) const;
   void TakeFirstPart(ColumnBatch* batch);
   void CopyRows(ResultPart* part, std::span<const uint32_t> rows);
@@ -61,6 +63,7 @@ class JoinResult {
   Selection order_;
   size_t gathered_ = 0;
   std::vector<std::shared_ptr<ColumnVector>> unsorted_;  // shared with the batches returned
+  std::vector<Selection> partners_;                      // of the gathered rows, by source
 };
 
 }  // namespace varve::sql

@@ -20,6 +20,7 @@ namespace {
 
 // Row numbers beyond those of one partner for each row.
 constexpr size_t kMostExtraNumbers = size_t{4} << 20;
+constexpr size_t kLikelyPairs = 16'384;  // of one batch
 // A join is streamed only if a row of its first source can give no more rows than this.
 constexpr double kMostStreamedFanOut = 32;
 
@@ -41,15 +42,12 @@ class Joiner : public BatchReader {
         result_(plan_, sources_),
         offset_(CountOf(plan_.offset).value_or(0)),
         limit_(CountOf(plan_.limit).value_or(INT64_MAX)) {
-    size_t likely_rows = 0;
-    for (const SourceRows& rows : sources_) likely_rows = std::max(likely_rows, rows.index.size());
-    for (const JoinOrder& by : plan_.order)
-      sort_keys_.emplace_back(PhysicalOf(by.expression.type)).Reserve(likely_rows, 0);
     TakeConditions(loaded->pruning);
   }
 
   absl::Status Start(std::vector<ColumnBatch> batches) {
     if (offset_ < 0 || limit_ < 0) return LeaveToGeneralEngine("a count is negative");
+    if (!plan_.order.empty() && !IsInOrder(batches)) ReserveSortKeys();
     if (sources_.empty()) VARVE_RETURN_IF_ERROR(Add({.size = 1}));
     for (ColumnBatch& batch : batches) {
       run_->Release(BytesOfRows(batch));
@@ -93,6 +91,28 @@ class Joiner : public BatchReader {
           pruning.has_value() && std::ranges::any_of(pruning->statistics, is_read);
       if (!is_judged || !undecided_.empty()) conditions_.push_back({&condition, is_judged});
     }
+  }
+
+  // Whether the first source comes in the result's order, which joins keep.
+  bool IsInOrder(std::span<const ColumnBatch> batches) const {
+    const JoinOrder& by = plan_.order.front();
+    if (rest_ != nullptr || plan_.order.size() > 1 || by.descending ||
+        PhysicalOf(by.expression.type) != PhysicalType::kInt64 ||
+        by.expression.kind != JoinExpression::Kind::kColumn || by.expression.column.source != 0) {
+      return false;
+    }
+    const size_t slot = sources_.front().slot_of[by.expression.column.column];
+    ColumnVector keys(PhysicalType::kInt64);
+    for (const ColumnBatch& batch : batches)
+      keys.AppendRange(batch.column(slot), 0, batch.num_rows());
+    return !keys.HasNull() && std::ranges::is_sorted(keys.int64s());
+  }
+
+  void ReserveSortKeys() {
+    size_t likely_rows = 0;
+    for (const SourceRows& rows : sources_) likely_rows = std::max(likely_rows, rows.index.size());
+    for (const JoinOrder& by : plan_.order)
+      sort_keys_.emplace_back(PhysicalOf(by.expression.type)).Reserve(likely_rows, 0);
   }
 
   // The general engine cannot take over once a row has been returned.
@@ -197,18 +217,18 @@ class Joiner : public BatchReader {
   absl::Status Extend(size_t source, JoinedBatch* joined) {
     Selection outer;  // with `inner`: the pairs that match
     Selection inner;
-    outer.reserve(joined->size);
-    inner.reserve(joined->size);
+    inner.reserve(std::max(joined->size, std::min(sources_[source].index.size(), kLikelyPairs)));
+    outer.reserve(inner.capacity());
     PartnerSearch partners = evaluator_.PartnersIn(source, *joined);
     const size_t most = is_streaming_
                             ? SIZE_MAX
                             : joined->size + (kMostExtraNumbers - extra_numbers_) / sources_.size();
     for (uint32_t i = 0; i < joined->size; ++i) {
       partners.ForEach(i, [&](uint32_t row) {
-        outer.push_back(i);
         inner.push_back(row);
         return true;
       });
+      outer.resize(inner.size(), i);
       if (outer.size() > most) return LeaveToGeneralEngine("it has too many rows");
     }
     extra_numbers_ += (outer.size() - std::min(outer.size(), joined->size)) * sources_.size();
@@ -329,7 +349,7 @@ class Joiner : public BatchReader {
     }
     for (size_t i = 0; i < sort_keys_.size(); ++i)
       VARVE_RETURN_IF_ERROR(Compute(plan_.order[i].expression, part.joined, &sort_keys_[i]));
-    if (plan_.order.empty()) ApplyLimit(&part);
+    if (sort_keys_.empty()) ApplyLimit(&part);
     if (part.joined.size == 0) return Hold(0);
     if (!sources_.empty()) std::swap(part.first_source, sources_.front().batch);
     constexpr size_t kNumbersToSort = 5;

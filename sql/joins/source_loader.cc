@@ -24,6 +24,7 @@ constexpr size_t kMostRowsReadAhead = 16'384;
 constexpr size_t kMostCandidates = 65'536;
 // Batches are appended together, so that their values are copied once.
 constexpr size_t kMostPendingBytes = size_t{16} << 20;
+constexpr size_t kMostReservedRounds = 10;
 
 std::vector<int64_t> DistinctKeysOf(std::span<const ColumnVector* const> parts) {
   size_t count = 0;
@@ -41,9 +42,12 @@ std::vector<int64_t> DistinctKeysOf(std::span<const ColumnVector* const> parts) 
   return values;
 }
 
-void AppendBatches(std::span<const ColumnBatch> batches, ColumnBatch* all) {
+// Makes room for `likely_rows` at once: to grow a large column touches all its memory again.
+void AppendBatches(std::span<const ColumnBatch> batches, size_t likely_rows, ColumnBatch* all) {
   size_t rows = 0;
   for (const ColumnBatch& batch : batches) rows += batch.num_rows();
+  if (rows == 0) return;
+  const size_t room = std::clamp(likely_rows, rows, rows * kMostReservedRounds);
   for (size_t i = 0; i < all->num_columns(); ++i) {
     size_t bytes = 0;  // if selected values are as long as the others
     for (const ColumnBatch& batch : batches) {
@@ -51,7 +55,7 @@ void AppendBatches(std::span<const ColumnBatch> batches, ColumnBatch* all) {
       if (from.heap_size() > 0) bytes += (from.heap_size() / from.size() + 1) * batch.num_rows();
     }
     ColumnVector& to = all->mutable_column(i);
-    to.Reserve(rows, bytes);
+    to.Reserve(room, bytes * room / rows);
     for (const ColumnBatch& batch : batches) {
       batch.selection().empty() ? to.AppendRange(batch.column(i), 0, batch.num_rows())
                                 : to.AppendSelected(batch.source_column(i), batch.selection());
@@ -383,7 +387,8 @@ class SourceLoader {
     } else if (number == 0) {
       VARVE_ASSIGN_OR_RETURN(has_rest, ReadFirstSource(scan.get()));
     } else {
-      VARVE_RETURN_IF_ERROR(ReadRows(number, scan.get()));
+      VARVE_RETURN_IF_ERROR(
+          ReadRows(number, scan.get(), wanted.empty() ? SIZE_MAX : wanted.front().values.size()));
     }
     if (scan != nullptr && limit.has_value() && scan->scanned_rows() >= *limit) return false;
     if (has_rest) rest_of_first_ = std::move(scan);
@@ -420,7 +425,7 @@ class SourceLoader {
     return count >= most;
   }
 
-  absl::Status ReadRows(size_t source, FilteredScan* scan) {
+  absl::Status ReadRows(size_t source, FilteredScan* scan, size_t likely_rows) {
     const std::vector<size_t>& columns = planned_[source].scan.columns;
     std::vector<PhysicalType> types(columns.size());
     std::ranges::transform(columns, types.begin(), [&](size_t column) {
@@ -439,7 +444,7 @@ class SourceLoader {
         pending += batch.num_rows();
         for (size_t i = 0; i < types.size(); ++i) pending += BytesOfColumn(batch.source_column(i));
       }
-      AppendBatches(batches, &all);
+      AppendBatches(batches, has_rows ? std::exchange(likely_rows, 0) : 0, &all);
       const size_t bytes = BytesOfRows(all) + all.num_rows() * KeyIndex::kMostBytesPerRow;
       VARVE_RETURN_IF_ERROR(run_.Hold(bytes - std::exchange(held, bytes)));
     }

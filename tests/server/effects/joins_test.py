@@ -346,6 +346,15 @@ class JoinsTest(LargeTableTest):
         self.assert_native(f"WITH u AS ({both}) SELECT u.*, NULL AS more FROM u")
         self.same(f"WITH u AS ({both}) SELECT u.*, NULL AS more FROM u WHERE data_file_id = 1001")
 
+    def test_an_order_that_the_first_table_has_already(self):
+        for column, order, rest in itertools.product(
+                ("data_file_id", "row_id_start", "end_snapshot", "path"), ("", "DESC", "NULLS FIRST"),
+                ("", "LIMIT 700 OFFSET 650")):
+            self.assert_native(
+                f"SELECT f.{column} FROM ducklake_data_file f LEFT JOIN ducklake_file_column_stats s "
+                f"ON s.data_file_id = f.data_file_id AND s.column_id < 3 WHERE f.table_id = {TABLE} "
+                f"AND f.data_file_id < 2000 ORDER BY f.{column} {order} {rest}")
+
     def test_a_streamed_result(self):
         table = TABLE + 4
         self.add_files(table, 4_000_000, 30_000)
