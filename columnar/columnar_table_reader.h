@@ -79,6 +79,10 @@ class ColumnarTableReader {
 
   const ColumnarTable& table() const { return *table_; }
   const ColumnarFile& file() const { return *file_; }
+  // The same for all readers of the file, and expires with it.
+  std::shared_ptr<const void> IdentityOf(size_t pack) const {
+    return {file_, &table_->version_column().packs[pack]};
+  }
   size_t num_packs() const { return table_->num_packs(); }
 
   // Appends all rows of the pack to out[i], for each slots[i]. Requires: as many vectors as slots;

@@ -41,11 +41,15 @@ void FileVerdicts::Start() {
   next_ = 0;
 }
 
-bool FileVerdicts::MoveTo(int64_t id) {
+void FileVerdicts::SkipChunksBefore(int64_t id) {
   while (chunk_ < chunks_.size() && chunks_[chunk_].ids.back() < id) {
     ++chunk_;
     next_ = 0;
   }
+}
+
+bool FileVerdicts::MoveTo(int64_t id) {
+  SkipChunksBefore(id);
   if (chunk_ == chunks_.size()) {
     return false;
   }
@@ -88,12 +92,10 @@ void FileVerdicts::Add(std::span<const int64_t> ids, std::span<const uint8_t> ve
   }
 }
 
-bool FileVerdicts::TryExclude(const std::shared_ptr<const ColumnVector>& ids) {
-  assert(ids->size() > 0);
-  if (ids->is_null(0) || !MoveTo(ids->int64s().front())) return false;
+bool FileVerdicts::TryExclude(const IdPack& ids) {
+  SkipChunksBefore(ids.first);
   absl::InlinedVector<IdRange, 4> ranges;  // of the chunks from the current one on
-  for (size_t i = chunk_; i < chunks_.size() && chunks_[i].ids.front() <= ids->int64s().back();
-       ++i) {
+  for (size_t i = chunk_; i < chunks_.size() && chunks_[i].ids.front() <= ids.last; ++i) {
     if (chunks_[i].shared == nullptr) return false;
     const std::optional<IdRange> covered = FindCoveredFiles(ids, chunks_[i].shared);
     if (!covered.has_value()) return false;

@@ -11,6 +11,7 @@
 #include <span>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "base/column_batch.h"
 #include "lake/id_coverage.h"
 
@@ -41,10 +42,10 @@ class FileVerdicts {
   // repeat.
   void Add(std::span<const int64_t> ids, std::span<const uint8_t> verdicts);
 
-  // Gives kNoMatch for all rows of `ids`, without visiting them if it has met these
-  // columns before. false: nothing was done, since an id repeats or is NULL, a file among them has
+  // Gives kNoMatch for all rows of `ids`, without reading them if it has met these
+  // packs before. false: nothing was done, since an id repeats or is NULL, a file among them has
   // no row, or the files are not in shared columns. Requires: as Add; no earlier row has these ids.
-  bool TryExclude(const std::shared_ptr<const ColumnVector>& ids);
+  bool TryExclude(const IdPack& ids);
 
   // The files, ascending, but for those of which every row of statistics, and there is one, says
   // that nothing matches.
@@ -60,13 +61,14 @@ class FileVerdicts {
     std::span<const int64_t> ids;
     std::shared_ptr<const ColumnVector> shared;  // null: `owned_` has the ids
     std::vector<uint8_t> verdicts;               // empty until a row speaks of one
-    std::vector<IdRange> excluded;               // ascending; their verdicts do not count
+    absl::InlinedVector<IdRange, 2> excluded;    // ascending; their verdicts do not count
   };
   void AddChunk(std::span<const int64_t> ids, std::shared_ptr<const ColumnVector> shared);
   // The files whose verdict is neither this one nor kNoMatch.
   std::vector<int64_t> Without(Verdict other) const;
   static void AppendRemaining(const Chunk& chunk, IdRange range, Verdict other,
                               std::vector<int64_t>* remaining);
+  void SkipChunksBefore(int64_t id);
   // Moves to the first file at or behind `id`; false if there is none.
   bool MoveTo(int64_t id);
 

@@ -32,30 +32,33 @@ std::optional<IdRange> ComputeCoverage(const ColumnVector& rows, std::span<const
 
 class CoverageCache {
  public:
-  std::optional<IdRange> Find(const SharedIds& rows, const SharedIds& files) {
-    const Key key(rows.get(), files.get());
+  std::optional<IdRange> Find(const IdPack& rows, const SharedIds& files) {
+    const Key key(rows.identity.get(), files.get());
     {
       const MutexLock lock(&mutex_);
       const auto known = entries_.find(key);
       if (known != entries_.end() && !known->second.IsStale()) return known->second.covered;
     }
-    const std::optional<IdRange> covered = ComputeCoverage(*rows, files->int64s());
+    const SharedIds ids = rows.read();
+    if (ids == nullptr || ids->int64s().front() != rows.first || ids->int64s().back() != rows.last)
+      return std::nullopt;
+    const std::optional<IdRange> covered = ComputeCoverage(*ids, files->int64s());
     const MutexLock lock(&mutex_);
     if (entries_.size() >= kMaxEntries) entries_.clear();
-    entries_[key] = {.rows = rows, .files = files, .covered = covered};
+    entries_[key] = {.rows = rows.identity, .files = files, .covered = covered};
     return covered;
   }
 
  private:
   static constexpr size_t kMaxEntries = 16'384;
 
-  using Key = std::pair<const ColumnVector*, const ColumnVector*>;
+  using Key = std::pair<const void*, const ColumnVector*>;
   struct Entry {
-    std::weak_ptr<const ColumnVector> rows;
+    std::weak_ptr<const void> rows;
     std::weak_ptr<const ColumnVector> files;
     std::optional<IdRange> covered;
 
-    // Another column may have the address by now.
+    // Another pack may have the address by now.
     bool IsStale() const { return rows.expired() || files.expired(); }
   };
 
@@ -65,8 +68,8 @@ class CoverageCache {
 
 }  // namespace
 
-std::optional<IdRange> FindCoveredFiles(const SharedIds& rows, const SharedIds& files) {
-  assert(rows->size() > 0 && files->size() > 0);
+std::optional<IdRange> FindCoveredFiles(const IdPack& rows, const SharedIds& files) {
+  assert(rows.identity != nullptr && files->size() > 0);
   static CoverageCache& cache = *new CoverageCache;
   return cache.Find(rows, files);
 }

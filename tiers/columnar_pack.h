@@ -83,6 +83,7 @@ class RequestedColumns {
 class ColumnarPack {
  public:
   const PackBounds& bounds() const { return bounds_; }
+  std::shared_ptr<const void> identity() const { return reader_->IdentityOf(pack_); }
   // The smallest and largest value of a column in it; nullopt: not known.
   std::optional<PackMinMax> MinMax(uint32_t column_id) const;
 

@@ -146,7 +146,8 @@ class RunJudge {
       run_.from = run.rows.has_value() ? run.rows->front() : rows.from;
       run_.to = run.rows.has_value() ? run.rows->back() + 1 : rows.to;
       all = OfPack(condition_);
-      VARVE_ASSIGN_OR_RETURN(const bool is_needed, MayDescribeFile());
+      const bool is_excluded = (all & (outcome::kTrue | outcome::kError)) == 0 && TryExcludePack();
+      VARVE_ASSIGN_OR_RETURN(const bool is_needed, is_excluded ? false : MayDescribeFile());
       if (!is_needed && (all & outcome::kError) == 0) {
         ++counters_.packs_skipped;
         return true;
@@ -155,10 +156,6 @@ class RunJudge {
     const bool is_decided =
         all == outcome::kTrue || (all & (outcome::kTrue | outcome::kError)) == 0;
     if (run.pack != nullptr) ++(is_decided ? counters_.packs_skipped : counters_.packs_read);
-    if (is_decided && all != outcome::kTrue) {
-      VARVE_ASSIGN_OR_RETURN(const bool is_excluded, TryExcludePack());
-      if (is_excluded) return true;
-    }
     verdicts_.assign(run_.to - run_.from, all == outcome::kTrue ? kPasses : kNoMatch);
     if (!is_decided) {
       VARVE_ASSIGN_OR_RETURN(const std::vector<Outcomes> outcomes, OfRows(condition_));
@@ -195,12 +192,18 @@ class RunJudge {
   }
 
   // For a pack without a match. false: its rows must be added one by one.
-  absl::StatusOr<bool> TryExcludePack() {
+  bool TryExcludePack() {
     ColumnarPack& pack = *run_.pack;
     if (run_.to - run_.from != pack.bounds().rows || !pack.hidden_rows().empty()) return false;
-    VARVE_ASSIGN_OR_RETURN(const auto ids, pack.ReadWholeColumn(0));
-    if (last_file_ == ids->int64s().front() || !files_.TryExclude(ids)) return false;
-    last_file_ = ids->int64s().back();
+    const std::optional<PackMinMax> range =
+        pack.MinMax(SlotOfColumn(*request_.relation, request_.columns.front()).column_id());
+    if (!IsClosedRange(range)) return false;
+    const IdPack ids{.identity = pack.identity(),
+                     .first = range->min.int64_value(),
+                     .last = range->max.int64_value(),
+                     .read = [&] { return pack.ReadWholeColumn(0).value_or(nullptr); }};
+    if (last_file_ == ids.first || !files_.TryExclude(ids)) return false;
+    last_file_ = ids.last;
     return true;
   }
 

@@ -157,7 +157,8 @@ TEST(FileVerdicts, ExcludingAPackEqualsAddingItsRows) {
         const Verdict verdict = random.OneIn(4) ? kMayMatch : kNoMatch;
         const std::span<const int64_t> ids = pack->int64s();
         by_rows.Add(ids, Verdicts(ids.size(), verdict));
-        if (verdict == kNoMatch && by_packs.TryExclude(pack)) {
+        if (verdict == kNoMatch &&
+            by_packs.TryExclude({pack, ids.front(), ids.back(), [&] { return pack; }})) {
           ASSERT_EQ(std::ranges::adjacent_find(ids), ids.end());
           ++excluded;
         } else {
