@@ -56,7 +56,7 @@ TEST_F(BulkCommitTest, VersionsReadEarlyAreThoseOfTheCommitsBase) {
     bool matters = true;
   };
   for (const Rival& rival :
-       {Rival{StrCat("insert ", File(500)), false}, Rival{StrCat("insert ", File(101))},
+       {Rival{StrCat("insert ", File(500)), false}, Rival{StrCat("insert ", File(181))},
         Rival{StrCat("update ", File(2), " => 2 | 1 | 0 | - | - | g")},
         Rival{StrCat("delete ", File(200))}}) {
     SCOPED_TRACE(rival.change);
