@@ -10,7 +10,7 @@
 #include "catalog/state_cursor.h"
 #include "relations/handle.h"
 #include "relations/payload_codec.h"
-#include "store/iterator_pool.h"
+#include "store/cached_reads.h"
 #include "store/row_store.h"
 #include "store/store_format.h"
 #include "store/version_cursor.h"

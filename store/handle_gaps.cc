@@ -2,7 +2,8 @@
 
 #include "base/key_codec.h"
 #include "base/status.h"
-#include "store/iterator_pool.h"
+#include "store/cached_reads.h"
+#include "store/range_cache.h"
 #include "store/store_format.h"
 
 namespace varve {
@@ -12,7 +13,6 @@ namespace {
 // Otherwise each key that comes out of order walks through all that a bulk change has deleted.
 constexpr uint64_t kMostTombstonesPerSeek = 32;
 constexpr int kStepsBeforeGapSeek = 2;  // where new keys alternate with stored ones
-constexpr size_t kPooledLookups = 8;
 
 // Whether an iterator that gave up among tombstones has passed every key with this prefix.
 bool GaveUpBehind(rocksdb::Iterator* it, std::string_view prefix) {
@@ -35,17 +35,9 @@ absl::StatusOr<bool> HasNoKeyWith(const StoreSnapshot& rows, Family family,
 }  // namespace
 
 absl::StatusOr<bool> HandleGaps::HasNone(Family family, std::string_view key) {
-  // A small commit has mostly read there already.
-  if (++lookups_ <= kPooledLookups && HasIteratorPool(rows_))
-    return HasNoKeyWith(rows_, family, key);
   Gap& gap = gaps_[static_cast<size_t>(family)];
-  if (gap.it == nullptr) {
-    rocksdb::ReadOptions options = rows_.read_options();
-    options.max_skippable_internal_keys = kMostTombstonesPerSeek;
-    gap.it.reset(rows_.store->db().NewIterator(options, rows_.store->family(family)));
-  }
-  rocksdb::Iterator& it = *gap.it;
   if (!gap.from.empty() && key >= gap.from) {
+    rocksdb::Iterator& it = *gap.it;
     const auto is_near = [&] {
       return it.Valid() && ToView(it.key()) < key &&
              ToView(it.key()).starts_with(key.substr(0, kRelationPrefixSize));
@@ -62,12 +54,34 @@ absl::StatusOr<bool> HandleGaps::HasNone(Family family, std::string_view key) {
       return true;
     }
   }
+  if (const RangeCache* const cache = rows_.store->range_cache(family)) {
+    std::string from(key);
+    std::string value;
+    const auto known = cache->Find(rows_.sequence(), &from, PrefixSuccessor(key), &value);
+    if (known != RangeCache::Answer::kUnknown) return known == RangeCache::Answer::kNoRow;
+  }
+  return SeekGap(family, key);
+}
+
+absl::StatusOr<bool> HandleGaps::SeekGap(Family family, std::string_view key) {
+  Gap& gap = gaps_[static_cast<size_t>(family)];
+  if (gap.it == nullptr) {
+    rocksdb::ReadOptions options = rows_.read_options();
+    options.max_skippable_internal_keys = kMostTombstonesPerSeek;
+    gap.it.reset(rows_.store->db().NewIterator(options, rows_.store->family(family)));
+  }
+  rocksdb::Iterator& it = *gap.it;
   gap.from.assign(key);
   it.Seek(ToSlice(key));
   if (it.status().IsIncomplete()) {
     return GaveUpBehind(&it, key) ? true : HasNoKeyWith(rows_, family, key);
   }
   VARVE_RETURN_IF_ERROR(FromRocksDb(it.status(), "looking for free keys"));
+  // The next commit's keys mostly fall into the same gap.
+  if (RangeCache* const cache = rows_.store->range_cache(family)) {
+    const std::string end_of_relation = PrefixSuccessor(key.substr(0, kRelationPrefixSize));
+    cache->Remember(rows_.sequence(), key, it.Valid() ? ToView(it.key()) : end_of_relation);
+  }
   return !it.Valid() || !ToView(it.key()).starts_with(key);
 }
 

@@ -33,10 +33,10 @@ class HandleGaps {
     std::string from;
   };
   absl::StatusOr<bool> HasNone(Family family, std::string_view key);
+  absl::StatusOr<bool> SeekGap(Family family, std::string_view key);
 
   const StoreSnapshot& rows_;
   std::array<Gap, kNumFamilies> gaps_;
-  size_t lookups_ = 0;
 };
 
 }  // namespace varve

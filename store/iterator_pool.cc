@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cassert>
-#include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,7 +10,6 @@
 
 #include "base/debug_assert.h"
 #include "base/mutex.h"
-#include "base/strings.h"
 #include "store/snapshot_holder.h"
 
 namespace varve {
@@ -53,36 +50,10 @@ class IteratorPool {
     if (idle.size() < kMostIdle) idle.push_back(std::move(entry));
   }
 
-  // A live row that was read. No key lies between `from` and its own.
-  struct Known {
-    std::string from;
-    std::string value;
-  };
-  using KnownRows = std::map<std::string, Known, std::less<>>;
-
-  void Remember(std::string_view from, std::string_view key, std::string_view value) {
-    constexpr size_t kMostBytes = 64 << 10;
-    const size_t bytes = from.size() + key.size() + value.size();
-    const MutexLock lock(&mutex_);
-    if (live_bytes_ + bytes > kMostBytes) return;
-    live_bytes_ += bytes;
-    live_.try_emplace(std::string(key), Known{.value = std::string(value)}).first->second.from =
-        from;
-  }
-
-  // The first live row from `target` on; null: unknown. Its key and value never change.
-  const KnownRows::value_type* Recall(std::string_view target) {
-    const MutexLock lock(&mutex_);
-    const auto found = live_.lower_bound(target);
-    return found != live_.end() && found->second.from <= target ? &*found : nullptr;
-  }
-
  private:
   const StoreSnapshot rows_;
   Mutex mutex_;
   std::array<std::vector<Entry>, kNumFamilies> idle_ ABSL_GUARDED_BY(mutex_);
-  KnownRows live_ ABSL_GUARDED_BY(mutex_);
-  size_t live_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 namespace {
@@ -114,23 +85,14 @@ class PooledIterator : public rocksdb::Iterator {
   }
 
   bool Valid() const override { return is_valid_; }
-  rocksdb::Slice key() const override {
-    return known_ != nullptr ? known_->first : entry_.it->key();
-  }
-  rocksdb::Slice value() const override {
-    return known_ != nullptr ? known_->second.value : entry_.it->value();
-  }
+  rocksdb::Slice key() const override { return entry_.it->key(); }
+  rocksdb::Slice value() const override { return entry_.it->value(); }
   rocksdb::Status status() const override { return entry_.it->status(); }
 
   void SeekToFirst() override { Seek(*lower_); }
 
   void Seek(const rocksdb::Slice& wanted) override {
     const std::string_view target = std::max(ToView(wanted), ToView(*lower_));
-    known_ = SharesRows() ? pool_->Recall(target) : nullptr;
-    if (known_ != nullptr) {
-      is_valid_ = key().compare(*upper_) < 0;
-      return;
-    }
     const bool is_there = !is_bounded_ && entry_.from.has_value() && *entry_.from <= target &&
                           (!entry_.it->Valid() || target <= ToView(key()));
     if (!is_there) {
@@ -143,7 +105,6 @@ class PooledIterator : public rocksdb::Iterator {
 
   void Next() override {
     VARVE_DEBUG_ASSERT(is_valid_);
-    if (known_ != nullptr) return Seek(known_->first + '\0');
     if (!is_bounded_) entry_.from->assign(ToView(key())).push_back('\0');
     entry_.it->Next();
     if (NeedsBounds()) Bounded().Seek(*entry_.from);
@@ -178,28 +139,14 @@ class PooledIterator : public rocksdb::Iterator {
     return *entry_.it;
   }
 
-  // A long scan would only crowd out the rows that are read again.
-  bool SharesRows() const {
-    constexpr int kMostSharedRows = 256;
-    return family_ == Family::kLive && !is_bounded_ && shared_rows_ < kMostSharedRows;
-  }
-
   // After RocksDB's iterator has moved.
-  void Settle() {
-    known_ = nullptr;
-    is_valid_ = entry_.it->Valid() && (is_bounded_ || key().compare(*upper_) < 0);
-    if (!SharesRows() || !entry_.it->Valid()) return;
-    ++shared_rows_;
-    pool_->Remember(*entry_.from, ToView(key()), ToView(value()));
-  }
+  void Settle() { is_valid_ = entry_.it->Valid() && (is_bounded_ || key().compare(*upper_) < 0); }
 
   const std::shared_ptr<IteratorPool> pool_;
   const Family family_;
   const rocksdb::Slice* const lower_;
   const rocksdb::Slice* const upper_;
   IteratorPool::Entry entry_;
-  const IteratorPool::KnownRows::value_type* known_ = nullptr;  // if not null, the current row
-  int shared_rows_ = 0;
   bool is_bounded_ = false;
   bool is_valid_ = false;
 };
@@ -220,30 +167,13 @@ std::shared_ptr<IteratorPool> HoldIteratorPool(const StoreSnapshot& rows) {
   return FindPool(rows, /*creates=*/true);
 }
 
-bool HasIteratorPool(const StoreSnapshot& rows) {
-  return FindPool(rows, /*creates=*/false) != nullptr;
-}
-
-std::unique_ptr<rocksdb::Iterator> NewRangeIterator(const StoreSnapshot& rows, Family family,
+std::unique_ptr<rocksdb::Iterator> NewStoreIterator(const StoreSnapshot& rows, Family family,
                                                     const rocksdb::Slice* lower,
                                                     const rocksdb::Slice* upper) {
   assert(lower != nullptr && upper != nullptr);
   std::shared_ptr<IteratorPool> pool = FindPool(rows, /*creates=*/false);
   if (pool == nullptr) return NewBoundedIterator(rows, family, lower, upper);
   return std::make_unique<PooledIterator>(std::move(pool), family, lower, upper);
-}
-
-rocksdb::Status GetValue(const StoreSnapshot& rows, Family family, std::string_view key,
-                         rocksdb::PinnableSlice* value) {
-  const std::shared_ptr<IteratorPool> pool =
-      family == Family::kLive ? FindPool(rows, /*creates=*/false) : nullptr;
-  value->Reset();
-  if (const auto* const known = pool != nullptr ? pool->Recall(key) : nullptr) {
-    if (known->first != key) return rocksdb::Status::NotFound();
-    value->PinSelf(known->second.value);
-    return rocksdb::Status::OK();
-  }
-  return rows.store->db().Get(rows.read_options(), rows.store->family(family), ToSlice(key), value);
 }
 
 }  // namespace varve

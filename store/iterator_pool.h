@@ -1,4 +1,4 @@
-// Lets the short reads of one snapshot share RocksDB's iterators, and the first rows these found.
+// Lets the short reads of one snapshot share RocksDB's iterators.
 //
 // To make an iterator and to position it costs more than to read a row, and a commit reads dozens
 // of neighbouring rows one by one, several times each. An idle iterator pins memtables and files,
@@ -8,7 +8,6 @@
 #pragma once
 
 #include <memory>
-#include <string_view>
 
 #include "store/row_store.h"
 
@@ -18,15 +17,11 @@ class IteratorPool;
 
 // nullptr for the view of a ref, whose iterators copy their bounds.
 std::shared_ptr<IteratorPool> HoldIteratorPool(const StoreSnapshot& rows);
-bool HasIteratorPool(const StoreSnapshot& rows);
 
-// An iterator from `lower` to before `upper`, which must outlive it.
-std::unique_ptr<rocksdb::Iterator> NewRangeIterator(const StoreSnapshot& rows, Family family,
+// An iterator from `lower` to before `upper`, which must outlive it. Most readers want
+// NewRangeIterator (cached_reads.h).
+std::unique_ptr<rocksdb::Iterator> NewStoreIterator(const StoreSnapshot& rows, Family family,
                                                     const rocksdb::Slice* lower,
                                                     const rocksdb::Slice* upper);
-
-// As DB::Get.
-rocksdb::Status GetValue(const StoreSnapshot& rows, Family family, std::string_view key,
-                         rocksdb::PinnableSlice* value);
 
 }  // namespace varve

@@ -25,6 +25,7 @@
 #include "store/log_check.h"
 #include "store/log_marker.h"
 #include "store/open_stores.h"
+#include "store/range_cache.h"
 #include "store/shared_memory.h"
 #include "store/snapshot_holder.h"
 #include "store/store_format.h"
@@ -338,6 +339,10 @@ absl::StatusOr<std::shared_ptr<RowStore>> RowStore::Open(const std::string& path
   std::copy(open.families.begin(), open.families.end(), store->families_.begin());
   if (!options.read_only) {
     VARVE_RETURN_IF_ERROR(store->KeepError(MarkLogInUse(store->db_.get())));
+    for (const Family family : {Family::kLive, Family::kEnded}) {
+      store->range_caches_[static_cast<size_t>(family)] =
+          std::make_unique<RangeCache>(store->family(family)->GetID());
+    }
   }
   return store;
 }
@@ -439,6 +444,8 @@ absl::Status RowStore::SetFormat(uint32_t format) {
   return PublishDirectory(working, file);
 }
 
+RowStore::RowStore() = default;
+
 RowStore::~RowStore() {
   if (db_ == nullptr || base_ != nullptr) {
     return;
@@ -510,8 +517,13 @@ absl::Status RowStore::Write(rocksdb::WriteBatch* batch, bool sync) {
   VARVE_RETURN_IF_ERROR(CheckWritable());
   rocksdb::WriteOptions options;
   options.sync = sync;
-  return KeepError(
-      FromRocksDb(db_->Write(options, batch), StrCat("writing to the log of ", path_)));
+  const rocksdb::SequenceNumber before = db_->GetLatestSequenceNumber();
+  VARVE_RETURN_IF_ERROR(
+      KeepError(FromRocksDb(db_->Write(options, batch), StrCat("writing to the log of ", path_))));
+  for (const std::unique_ptr<RangeCache>& cache : range_caches_) {
+    if (cache != nullptr) cache->Apply(*batch, before, db_->GetLatestSequenceNumber());
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RowStore::SyncLog() {

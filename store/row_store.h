@@ -34,6 +34,7 @@
 
 namespace varve {
 
+class RangeCache;
 struct StoreSnapshot;
 
 enum class Family : uint8_t { kDefault = 0, kLive = 1, kEnded = 2, kChanges = 3 };
@@ -103,6 +104,10 @@ class RowStore : public std::enable_shared_from_this<RowStore> {
   rocksdb::ColumnFamilyHandle* family(Family family) const {
     return families_[static_cast<size_t>(family)];
   }
+  // Null, except for the versions in a store that Open has opened for writing.
+  RangeCache* range_cache(Family family) const {
+    return range_caches_[static_cast<size_t>(family)].get();
+  }
 
   // Writes a batch to the log, with a sync of it if `sync`, and to the memtables. A write or sync
   // that fails is the last one: what it wrote may be in the log or not, which is known only when
@@ -127,7 +132,7 @@ class RowStore : public std::enable_shared_from_this<RowStore> {
   absl::Status KeepError(absl::Status status);
 
   friend StoreSnapshot TakeSnapshot(std::shared_ptr<RowStore> store);
-  RowStore() = default;
+  RowStore();
 
   std::shared_ptr<RowStore> base_;  // of a view
   uint32_t format_ = 0;             // 0: not read yet
@@ -142,6 +147,7 @@ class RowStore : public std::enable_shared_from_this<RowStore> {
   std::unique_ptr<rocksdb::Env> env_;  // null: CheckedEnvironment()
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kNumFamilies> families_{};
+  std::array<std::unique_ptr<RangeCache>, kNumFamilies> range_caches_;
   // Writers seldom meet, and where they do RocksDB has one thread read the batch of the other, in
   // an order that ThreadSanitizer cannot see.
   std::mutex write_mutex_;
@@ -157,6 +163,8 @@ struct StoreSnapshot {
   std::shared_ptr<const rocksdb::Snapshot> snapshot;
 
   rocksdb::ReadOptions read_options() const;
+  // Requires: it has a snapshot of RocksDB.
+  rocksdb::SequenceNumber sequence() const { return snapshot->GetSequenceNumber(); }
   // A text value of the `default` family; nullopt when absent.
   absl::StatusOr<std::optional<std::string>> GetDefault(std::string_view key) const;
 };

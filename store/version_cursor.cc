@@ -3,7 +3,7 @@
 #include "base/key_codec.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "store/iterator_pool.h"
+#include "store/cached_reads.h"
 
 namespace varve {
 

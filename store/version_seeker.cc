@@ -2,7 +2,7 @@
 
 #include "base/coding.h"
 #include "base/status.h"
-#include "store/iterator_pool.h"
+#include "store/cached_reads.h"
 
 namespace varve {
 namespace {

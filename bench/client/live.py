@@ -18,7 +18,8 @@ ROUNDS = 21
 ROUNDS_OF_RECENT_ROWS = 7
 ROUNDS_OF_INSERTS = 101
 LARGE_RESULTS = ("files by a text that prunes nothing", "files in top-N order", "all files", "statistics of all tables",
-                 "query recent rows", "delete recent rows", "replace recent rows")
+                 "query recent rows", "count all rows", "query a small table at a time", "delete recent rows",
+                 "replace recent rows")
 # {n} is the number of the round.
 IN_DUCKDB = {
     "query recent rows": f"SELECT sum(c4) FROM lake.events WHERE {WRITTEN_ROWS}",

@@ -140,21 +140,21 @@ class RunJudge {
   absl::StatusOr<bool> Judge(const VersionMerger::Run& run) {
     run_ = run;
     Outcomes all = outcome::kAny;
+    const auto matches_none = [&] { return (all & (outcome::kTrue | outcome::kError)) == 0; };
     // Rows of statistics neither begin nor end, and L2 has no markers: all but hidden rows count.
     if (run.pack != nullptr) {
       VARVE_ASSIGN_OR_RETURN(const ColumnarPack::Rows rows, run.pack->RowsInRange());
       run_.from = run.rows.has_value() ? run.rows->front() : rows.from;
       run_.to = run.rows.has_value() ? run.rows->back() + 1 : rows.to;
       all = OfPack(condition_);
-      const bool is_excluded = (all & (outcome::kTrue | outcome::kError)) == 0 && TryExcludePack();
+      const bool is_excluded = matches_none() && TryExcludePack();
       VARVE_ASSIGN_OR_RETURN(const bool is_needed, is_excluded ? false : MayDescribeFile());
       if (!is_needed && (all & outcome::kError) == 0) {
         ++counters_.packs_skipped;
         return true;
       }
     }
-    const bool is_decided =
-        all == outcome::kTrue || (all & (outcome::kTrue | outcome::kError)) == 0;
+    const bool is_decided = all == outcome::kTrue || matches_none();
     if (run.pack != nullptr) ++(is_decided ? counters_.packs_skipped : counters_.packs_read);
     verdicts_.assign(run_.to - run_.from, all == outcome::kTrue ? kPasses : kNoMatch);
     if (!is_decided) {

@@ -80,6 +80,10 @@ struct JoinExpression {
              IsText(part.operands.front().type.oid);
     });
   }
+  // Whether it may raise an error of any kind.
+  bool MayRaise() const {
+    return Has(Kind::kCast) || Has(Kind::kCheckedCast) || Has(Kind::kArithmetic);
+  }
   // The source that it reads itself, apart from its operands; kNoSource: none.
   size_t source() const {
     const bool reads = kind == Kind::kColumn || kind == Kind::kMember || kind == Kind::kComputed ||
@@ -172,6 +176,15 @@ struct JoinPlan {
     return std::ranges::any_of(constants,
                                [](const Constant& c) { return c.subquery != nullptr; }) ||
            std::ranges::count(sources, nullptr, &JoinSource::name) > 0;
+  }
+
+  // Whether rows may be returned before all are found, as far as that does not depend on filters,
+  // conditions and order. The general engine cannot take over after the first.
+  bool MayStream() const {
+    bool may_raise = false;
+    ForEachExpressionButConditions(
+        [&](const JoinExpression& value) { may_raise |= value.MayRaise(); });
+    return !may_raise && !is_distinct && aggregates.empty();
   }
 
   // Calls `visit` for all expressions but the filters of sources.

@@ -24,12 +24,6 @@ constexpr size_t kLikelyPairs = 16'384;  // of one batch
 // A join is streamed only if a row of its first source can give no more rows than this.
 constexpr double kMostStreamedFanOut = 32;
 
-bool MayRaise(const JoinExpression& expression) {
-  using Kind = JoinExpression::Kind;
-  return expression.Has(Kind::kCast) || expression.Has(Kind::kCheckedCast) ||
-         expression.Has(Kind::kArithmetic);
-}
-
 class Joiner : public BatchReader {
  public:
   Joiner(std::unique_ptr<JoinRun> run, LoadedSources* loaded)
@@ -37,6 +31,7 @@ class Joiner : public BatchReader {
         plan_(run_->plan()),
         sources_(std::move(loaded->sources)),
         rest_(std::move(loaded->rest_of_first)),
+        merged_(std::move(loaded->merged)),
         evaluator_(plan_, run_->constants(), sources_),
         aggregation_(plan_.aggregates),
         result_(plan_, sources_),
@@ -53,7 +48,7 @@ class Joiner : public BatchReader {
       run_->Release(BytesOfRows(batch));
       VARVE_RETURN_IF_ERROR(AddBatch(std::move(batch)));
     }
-    is_streaming_ = rest_ != nullptr && MayStream();
+    is_streaming_ = merged_ != nullptr || (rest_ != nullptr && MayStream());
     while (rest_ != nullptr && !is_streaming_) VARVE_RETURN_IF_ERROR(AddNextBatch());
     if (!plan_.aggregates.empty()) {
       const Row aggregates = aggregation_.Results();
@@ -67,7 +62,7 @@ class Joiner : public BatchReader {
   }
 
   absl::StatusOr<bool> Next(ColumnBatch* batch) override {
-    while (result_.empty() && rest_ != nullptr && limit_ > 0) {
+    while (result_.empty() && (rest_ != nullptr || merged_ != nullptr) && limit_ > 0) {
       bytes_of_batch_ = 0;
       VARVE_RETURN_IF_ERROR(AddNextBatch());
     }
@@ -115,24 +110,25 @@ class Joiner : public BatchReader {
       sort_keys_.emplace_back(PhysicalOf(by.expression.type)).Reserve(likely_rows, 0);
   }
 
-  // The general engine cannot take over once a row has been returned.
   bool MayStream() const {
-    bool may_raise = std::ranges::any_of(plan_.sources.front().filters, MayRaise,
+    bool may_raise = std::ranges::any_of(plan_.sources.front().filters, &JoinExpression::MayRaise,
                                          &JoinSource::Filter::expression);
-    for (const Condition& condition : conditions_) may_raise |= MayRaise(*condition.expression);
-    plan_.ForEachExpressionButConditions(
-        [&](const JoinExpression& value) { may_raise |= MayRaise(value); });
+    for (const Condition& condition : conditions_) may_raise |= condition.expression->MayRaise();
     double fan_out = 1;
     for (const SourceRows& rows : sources_)
       fan_out *= std::max(static_cast<double>(rows.index.most_partners()), 1.0);
-    return !may_raise && fan_out <= kMostStreamedFanOut && !plan_.is_distinct &&
-           plan_.order.empty() && plan_.aggregates.empty();
+    return !may_raise && fan_out <= kMostStreamedFanOut && plan_.order.empty() && plan_.MayStream();
   }
 
   absl::Status AddNextBatch() {
-    VARVE_ASSIGN_OR_RETURN(const bool has_rows, rest_->Next());
-    if (has_rows) return AddBatch(rest_->current().batch);
+    ColumnBatch batch;
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, merged_ != nullptr
+                                                    ? merged_->Next(&batch, &sources_.back())
+                                                    : rest_->Next());
+    if (has_rows)
+      return merged_ != nullptr ? AddBatch(std::move(batch)) : AddBatch(rest_->current().batch);
     rest_.reset();
+    merged_.reset();
     return absl::OkStatus();
   }
 
@@ -363,6 +359,7 @@ class Joiner : public BatchReader {
   const JoinPlan& plan_;
   std::vector<SourceRows> sources_;
   std::unique_ptr<FilteredScan> rest_;  // of the first source; null at its end
+  std::unique_ptr<MergeInput> merged_;  // in place of both sources; null at its end
   BatchEvaluator evaluator_;
   std::vector<Condition> conditions_;
   JoinColumn file_id_;

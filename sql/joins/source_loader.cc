@@ -99,7 +99,7 @@ class SourceLoader {
       if (NeedsAllRows(*next, wanted)) VARVE_RETURN_IF_ERROR(Load(*next, {}).status());
     }
     return LoadedSources{std::move(rows_), std::move(first_source_), std::move(rest_of_first_),
-                         std::move(pruning_)};
+                         std::move(merged_), std::move(pruning_)};
   }
 
  private:
@@ -369,6 +369,7 @@ class SourceLoader {
     const SourceScan& planned = planned_[number];
     std::vector<TableScan> parts = {planned.scan};
     std::unique_ptr<FilteredScan> scan;
+    const bool merges = number == 1 && MayMerge();
     const auto has_none = [](const WantedKeys& keys) { return keys.values.empty(); };
     if (planned.is_empty || std::ranges::any_of(wanted, has_none)) {
       parts.front().limit = 0;
@@ -377,10 +378,12 @@ class SourceLoader {
       std::deque<std::unique_ptr<BatchReader>> readers;
       for (TableScan& part : parts) {
         part.limit = limit;
+        part.in_key_order = merges;
         VARVE_ASSIGN_OR_RETURN(readers.emplace_back(), table.Scan(part));
       }
       scan = std::make_unique<FilteredScan>(run_, number, planned, wanted, std::move(readers));
     }
+    if (merges && scan != nullptr) Merge(std::exchange(scan, nullptr));
     bool has_rest = false;
     if (!source.aggregates.empty()) {
       VARVE_ASSIGN_OR_RETURN(rows_[number], ReadGroups(source, scan.get(), &run_));
@@ -408,6 +411,20 @@ class SourceLoader {
     return true;
   }
 
+  bool MayMerge() const {
+    return is_loaded_.front() && IsWhole(0) && !first_source_.empty() && MergeInput::Suits(plan_) &&
+           planned_.back().filters.empty() &&
+           MergeInput::HasOrderedKeys(PartsOf(plan_.sources.back().keys.front().outer));
+  }
+
+  void Merge(std::unique_ptr<FilteredScan> second) {
+    const std::vector<ColumnBatch> batches = std::exchange(first_source_, {});
+    SourceRows first = EmptyRowsOf(0);
+    AppendBatches(batches, /*likely_rows=*/0, &first.batch);
+    merged_ = std::make_unique<MergeInput>(plan_, std::move(first), std::move(second));
+    Explain({{"Merged with:"}});
+  }
+
   // Returns whether it has left rows in the scan, which may be null.
   absl::StatusOr<bool> ReadFirstSource(FilteredScan* scan) {
     const size_t most = MayStreamFirstSource() ? kMostRowsReadAhead : SIZE_MAX;
@@ -425,15 +442,20 @@ class SourceLoader {
     return count >= most;
   }
 
-  absl::Status ReadRows(size_t source, FilteredScan* scan, size_t likely_rows) {
+  SourceRows EmptyRowsOf(size_t source) const {
     const std::vector<size_t>& columns = planned_[source].scan.columns;
     std::vector<PhysicalType> types(columns.size());
     std::ranges::transform(columns, types.begin(), [&](size_t column) {
       return PhysicalOf(plan_.ColumnAt({source, column}).type);
     });
-    rows_[source].SetColumns(columns);
+    SourceRows rows{.batch = ColumnBatch(types)};
+    rows.SetColumns(columns);
+    return rows;
+  }
+
+  absl::Status ReadRows(size_t source, FilteredScan* scan, size_t likely_rows) {
+    rows_[source] = EmptyRowsOf(source);
     ColumnBatch& all = rows_[source].batch;
-    all.Reset(types);
     size_t held = 0;
     for (bool has_rows = scan != nullptr; has_rows;) {
       std::vector<ColumnBatch> batches;
@@ -442,7 +464,8 @@ class SourceLoader {
         if (!has_rows) break;
         const ColumnBatch& batch = batches.emplace_back(scan->current().batch);
         pending += batch.num_rows();
-        for (size_t i = 0; i < types.size(); ++i) pending += BytesOfColumn(batch.source_column(i));
+        for (size_t i = 0; i < all.num_columns(); ++i)
+          pending += BytesOfColumn(batch.source_column(i));
       }
       AppendBatches(batches, has_rows ? std::exchange(likely_rows, 0) : 0, &all);
       const size_t bytes = BytesOfRows(all) + all.num_rows() * KeyIndex::kMostBytesPerRow;
@@ -465,6 +488,7 @@ class SourceLoader {
   std::vector<SourceRows> rows_;
   std::vector<ColumnBatch> first_source_;
   std::unique_ptr<FilteredScan> rest_of_first_;
+  std::unique_ptr<MergeInput> merged_;
   std::optional<FilePruning> pruning_;
   std::optional<std::vector<int64_t>> candidates_;  // the only files that can be in the result
 };

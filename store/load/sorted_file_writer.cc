@@ -2,6 +2,8 @@
 
 #include <rocksdb/cache.h>
 
+#include <cassert>
+
 #include "base/status.h"
 #include "base/strings.h"
 
@@ -41,6 +43,7 @@ absl::Status SortedFileWriter::Finish() {
 }
 
 absl::Status SortedFileWriter::IngestInto(RowStore* store) {
+  assert(store->range_cache(family_) == nullptr);  // the files may take no sequence number
   if (files_.empty()) {
     return absl::OkStatus();
   }

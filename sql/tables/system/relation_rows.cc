@@ -365,14 +365,16 @@ void ClassRows(const SystemContext& context, const GrantFacts& grants, RowWriter
       continue;
     }
     for (const SystemRelation& relation : schema->relations()) {
-      AddClass(*schema, relation, nullptr, rows);
-      if (const auto acl = grants.on_relations.find(relation.oid);
-          acl != grants.on_relations.end()) {
-        rows->Set("relacl", AclText(acl->second, context));
+      if (!rows->Excludes("relname", relation.name)) {
+        AddClass(*schema, relation, nullptr, rows);
+        if (const auto acl = grants.on_relations.find(relation.oid);
+            acl != grants.on_relations.end()) {
+          rows->Set("relacl", AclText(acl->second, context));
+        }
+        if (grants.policies.contains(relation.oid)) rows->Set("relrowsecurity", true);
       }
-      if (grants.policies.contains(relation.oid)) rows->Set("relrowsecurity", true);
       for (const SystemKey& key : relation.keys) {
-        AddClass(*schema, relation, &key, rows);
+        if (!rows->Excludes("relname", key.name)) AddClass(*schema, relation, &key, rows);
       }
     }
   }

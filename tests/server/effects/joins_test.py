@@ -355,6 +355,34 @@ class JoinsTest(LargeTableTest):
                 f"ON s.data_file_id = f.data_file_id AND s.column_id < 3 WHERE f.table_id = {TABLE} "
                 f"AND f.data_file_id < 2000 ORDER BY f.{column} {order} {rest}")
 
+    def test_a_merge_join(self):
+        """Some tables lack the one row, some the others, and those of table 90 fill several batches."""
+        self.addCleanup(self.both, "ROLLBACK")
+        self.both("""BEGIN; DELETE FROM ducklake_table_stats; DELETE FROM ducklake_table_column_stats;
+            INSERT INTO ducklake_table_stats SELECT t, t, 0, 0 FROM generate_series(20, 600) t WHERE t % 7 > 0;
+            INSERT INTO ducklake_table_column_stats (table_id, column_id, min_value) SELECT t, c, t || '.' || c
+              FROM generate_series(10, 500) t, generate_series(1, 40) c WHERE t % 5 > 0;
+            INSERT INTO ducklake_table_column_stats (table_id, column_id) SELECT 90, generate_series(1, 20000)""")
+        columns = "ducklake_table_column_stats"
+        for join, second, rest in itertools.product(
+                ("JOIN", "LEFT JOIN"),
+                (columns, f"(SELECT * FROM {columns} WHERE column_id > 39)",
+                 f"(SELECT * FROM ducklake_file_column_stats WHERE column_id < 2 AND table_id >= {TABLE})"),
+                ("", "WHERE table_id > 89", "WHERE min_value IS NULL OR column_id = record_count")):
+            tables = f"FROM ducklake_table_stats {join} {second} s USING (table_id) {rest}"
+            self.assertIn("Merged with", self.plan(f"SELECT table_id, min_value {tables} ORDER BY table_id"))
+            self.same(f"SELECT table_id, record_count, column_id, min_value {tables}")
+            self.same(f"SELECT table_id, min_value IS NULL AND false {tables} ORDER BY table_id LIMIT 9000 OFFSET 700")
+        every_table = f"FROM ducklake_table_stats LEFT JOIN {columns} USING (table_id)"
+        self.same(f"SELECT table_id {every_table} ORDER BY table_id DESC")
+        self.assertNotIn("Merged with", self.plan(f"SELECT table_id * 2 {every_table}"))  # it may overflow
+
+    def test_a_repeated_key_is_not_merged(self):
+        query = (f"SELECT column_name, partition_value FROM ducklake_column c JOIN ducklake_file_partition_value v "
+                 f"USING (table_id) WHERE c.table_id = {TABLE} AND data_file_id < 2000")
+        self.assertNotIn("Merged with", self.plan(query))
+        self.same(query)
+
     def test_a_streamed_result(self):
         table = TABLE + 4
         self.add_files(table, 4_000_000, 30_000)
