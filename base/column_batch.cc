@@ -5,6 +5,8 @@
 #include <cstring>
 #include <utility>
 
+#include "base/huge_pages.h"
+
 namespace varve {
 namespace {
 
@@ -68,8 +70,9 @@ void ColumnVector::Clear() {
 
 void ColumnVector::Reserve(size_t rows, size_t heap_bytes) {
   const auto reserve = [](size_t more, auto* values) {
-    if (values->size() + more > values->capacity())
-      values->reserve(values->size() + std::max(more, values->size()));
+    if (values->size() + more <= values->capacity()) return;
+    values->reserve(values->size() + std::max(more, values->size()));
+    PreferHugePages(values->data(), values->capacity() * sizeof(*values->data()));
   };
   reserve(rows, &nulls_);
   switch (type_) {
