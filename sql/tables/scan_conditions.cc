@@ -100,10 +100,20 @@ std::optional<Taker::Column> Taker::ColumnOf(const PgQuery__Node* expression) co
   return std::nullopt;
 }
 
+// DuckDB scans a table that has pages from (0,0) to (4294967295,0).
+bool HoldsForEveryCtid(Comparison op, int64_t bound) {
+  constexpr int64_t kLastBlock = int64_t{UINT32_MAX} << 16;
+  return (op == Comparison::kGreaterOrEqual && bound == 0) ||
+         (op == Comparison::kLessOrEqual && bound >= kLastBlock);
+}
+
 bool Taker::TakeConstant(const Column& column, Comparison op, const Constant& constant) {
   Row row(1);
   switch (ConvertConstant(constant, column.type, &row, 0)) {
-    case Conversion::kDone: Add(column.place, op, std::move(row)); return true;
+    case Conversion::kDone:
+      if (column.place != kCtidColumn || !HoldsForEveryCtid(op, row[0].int64_value()))
+        Add(column.place, op, std::move(row));
+      return true;
     case Conversion::kNull: return Never();
     case Conversion::kToCome: return ToCome();
     case Conversion::kRefused: return false;

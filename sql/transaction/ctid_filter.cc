@@ -47,19 +47,6 @@ class CtidFilter : public BatchReader {
 
 }  // namespace
 
-bool CoversAllCtids(const Term& term) {
-  if (term.constants.size() != 1 || term.constants[0].is_null()) return false;
-  const int64_t ctid = term.constants[0].int64_value();
-  constexpr int64_t kAboveAll = int64_t{1} << 40;
-  switch (term.op) {
-    case Comparison::kGreater:
-    case Comparison::kGreaterOrEqual: return ctid < CtidOfPlace(0);
-    case Comparison::kLess:
-    case Comparison::kLessOrEqual: return ctid > kAboveAll;
-    default: return false;
-  }
-}
-
 std::vector<int64_t> CtidsNamedBy(const Term& names) {
   std::vector<int64_t> ctids;
   for (const Datum& name : names.constants.values()) {

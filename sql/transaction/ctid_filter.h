@@ -12,9 +12,6 @@
 
 namespace varve::sql {
 
-// Clients that read a table in parts ask for ranges of ctids, the last one without an end.
-bool CoversAllCtids(const Term& term);
-
 // Those of `ctid = …` or `ctid IN (…)`, in order and each once.
 std::vector<int64_t> CtidsNamedBy(const Term& names);
 

@@ -166,14 +166,8 @@ absl::StatusOr<std::unique_ptr<BatchReader>> LakeTable::ScanByCtid(const TableSc
   std::vector<Term> tests;
   TableScan rest = scan;
   rest.terms.clear();
-  for (const Term& term : scan.terms) {
-    if (term.column != kCtidColumn) {
-      rest.terms.push_back(term);
-    } else if (!CoversAllCtids(term)) {
-      tests.push_back(term);
-    }
-  }
-  if (tests.empty()) return Scan(rest);
+  for (const Term& term : scan.terms)
+    (term.column == kCtidColumn ? tests : rest.terms).push_back(term);
   rest.limit.reset();
   rest.columns.push_back(kCtidColumn);
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<BatchReader> rows, Scan(rest));

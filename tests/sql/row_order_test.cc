@@ -50,6 +50,16 @@ TEST_F(RowOrder, AFewFilesOfSeveralTablesComeAsTheyWereAdded) {
               ElementsAre("12", "11", "10", "13", "14", "SELECT 5"));
 }
 
+TEST_F(RowOrder, TheRangeOfAllCtidsIsAPlainScan) {
+  AddFiles("1", {"10, 5", "11, 4"});
+  const std::string files = "SELECT data_file_id FROM ducklake_data_file WHERE ";
+  const std::string all = "ctid BETWEEN '(0,0)'::tid AND '(4294967295,0)'::tid AND ";
+  EXPECT_THAT(Run(StrCat(files, all, "table_id > 0")), ElementsAre("10", "11", "SELECT 2"));
+  EXPECT_EQ(Run(StrCat("EXPLAIN ", files, all, "table_id = 4")),
+            Run(StrCat("EXPLAIN ", files, "table_id = 4")));
+  EXPECT_THAT(Run("SELECT max(relpages) FROM pg_class"), ElementsAre("1", "SELECT 1"));
+}
+
 TEST_F(RowOrder, VersionsOfSeveralColumnsComeByTheirBegin) {
   AddFiles("1", {"1, 1"});
   AddFiles("2", {"2, 1"});

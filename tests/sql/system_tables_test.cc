@@ -165,7 +165,7 @@ TEST_F(SystemTablesTest, LakesLookAsTheyDoInPostgres) {
                  is_public, in_public);
   ExpectSameRows("pg_catalog.pg_indexes", "*", "schemaname = 'public'", {"schemaname = public"});
   ExpectSameRows("pg_catalog.pg_class",
-                 "relname, relkind, relpages, reltuples, relhasindex, relnatts, relpersistence, "
+                 "relname, relkind, reltuples, relhasindex, relnatts, relpersistence, "
                  "relreplident, relam",
                  "relnamespace = 2200 AND relkind = 'r'", {"relnamespace = 2200", "relkind = r"});
 }

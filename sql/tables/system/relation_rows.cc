@@ -29,6 +29,16 @@ void InitialPrivilegeRows(const SystemContext& context, RowWriter* rows) {
   rows->Set("initprivs", DefaultAcl('n', context.user, "U"));
 }
 
+// DuckDB estimates rows from pages, and builds the hash table of a join on the side with fewer. So
+// the long sides of DuckLake's joins have a page. With two, a client might split a scan into ranges
+// of ctid for several connections, whose transactions would number the rows differently.
+int PagesOf(const SystemRelation& relation) {
+  return relation.name == "ducklake_data_file" || relation.name == "ducklake_column" ||
+                 relation.name == "ducklake_snapshot"
+             ? 1
+             : 0;
+}
+
 void AddClass(const SystemSchema& schema, const SystemRelation& relation, const SystemKey* index,
               RowWriter* rows) {
   const bool is_table = relation.kind == SystemRelationKind::kTable;
@@ -42,7 +52,6 @@ void AddClass(const SystemSchema& schema, const SystemRelation& relation, const 
   rows->Set("relpersistence", schema.is_temporary ? 't' : 'p');
   rows->Set("relispopulated", true);
   rows->Set("relreplident", index == nullptr && is_table && !is_own ? 'd' : 'n');
-  // relpages of tables stays 0: clients then read them whole, and not in ranges of ctid.
   if (index != nullptr) {
     rows->Set("relpages", 1);
     rows->Set("relkind", 'i');
@@ -53,6 +62,7 @@ void AddClass(const SystemSchema& schema, const SystemRelation& relation, const 
   }
   rows->Set("relkind", static_cast<char>(relation.kind));
   rows->Set("reltype", relation.row_type);
+  rows->Set("relpages", PagesOf(relation));
   rows->Set("relnatts", relation.columns.size());
   rows->Set("reltuples", relation.estimated_rows);
   rows->Set("relhasrules", relation.kind == SystemRelationKind::kView);
