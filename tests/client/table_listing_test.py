@@ -133,6 +133,18 @@ class TableListingTest(unittest.TestCase):
             for table, schema in (("varve_definition", "public"), ("t0", "nowhere"), ("it''s", "public")):
                 self.compare(session, table, schema)
 
+    def test_every_kind_of_relation_is_found_by_its_name(self):
+        with Server() as server:
+            server.attach()
+            session, long = self.connect(server), "n" * 70
+            rows_of(session.attempt(f"""CREATE TABLE t (k int PRIMARY KEY, v int); CREATE INDEX ix ON t (v);
+                CREATE SEQUENCE s; CREATE VIEW v AS SELECT 1 AS one; CREATE TABLE {long} (a int)"""))
+            for name, kind in (("t", "r"), ("t_pkey", "i"), ("ix", "i"), ("s", "S"), ("v", "v"), (long, "r"),
+                               ("ducklake_snapshot_pkey", "i")):
+                for kinds in ("", f"AND relkind IN ('{kind}', 'p')", "AND relkind NOT IN ('p')"):
+                    query = f"SELECT relkind FROM pg_class WHERE relname = '{name}' {kinds}"
+                    self.assertEqual(rows_of(session.attempt(query)), [(kind,)], query)
+
     def test_a_reader_sees_only_what_is_granted(self):
         with Server() as server:
             server.attach().sql("CREATE TABLE a (x INT); CREATE TABLE b (x INT)")

@@ -29,6 +29,16 @@ constexpr auto kCatalogLinks = std::to_array<CatalogLink>({
 
 using Conjuncts = std::vector<const PgQuery__Node*>;
 
+constexpr size_t kLongestName = 63;  // a longer literal is truncated
+
+// Empty unless the node is a string literal.
+std::string_view LiteralText(const PgQuery__Node& node) {
+  return node.node_case == PG_QUERY__NODE__NODE_A_CONST &&
+                 node.a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL
+             ? TextOf(node.a_const->sval->sval)
+             : std::string_view();
+}
+
 // One SELECT, whose FROM begins with pg_class.
 class ListingArm {
  public:
@@ -40,16 +50,16 @@ class ListingArm {
   std::string_view OnlyName() const {
     if (!is_known_ || TextOf(tables_.front().name->relname) != "pg_class" ||
         !std::all_of(tables_.begin() + 1, tables_.end(),
-                     [&](const Item& item) { return IsLinked(item); })) {
+                     [&](const Item& item) { return IsLinked(item); }) ||
+        std::ranges::none_of(conditions_, [&](const PgQuery__Node* condition) {
+          return AsksForTablesAndViews(*condition);
+        })) {
       return {};
     }
     for (const PgQuery__Node* condition : conditions_) {
       for (const auto& [one, other] : SidesOf(*condition)) {
-        if (Is(*one, *tables_.front().name, "relname") &&
-            other->node_case == PG_QUERY__NODE__NODE_A_CONST &&
-            other->a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL) {
-          return TextOf(other->a_const->sval->sval);
-        }
+        const std::string_view name = LiteralText(*other);
+        if (Is(*one, *tables_.front().name, "relname") && name.size() <= kLongestName) return name;
       }
     }
     return {};
@@ -100,6 +110,21 @@ class ListingArm {
            (reference.n_fields == 1 ||
             StringOf(reference.fields[reference.n_fields - 2]) ==
                 TextOf(table.alias != nullptr ? table.alias->aliasname : table.relname));
+  }
+
+  // `relkind IN ('r', 'v')`. Indexes and sequences are found only among all relations.
+  bool AsksForTablesAndViews(const PgQuery__Node& node) const {
+    if (node.node_case != PG_QUERY__NODE__NODE_A_EXPR) return false;
+    const PgQuery__AExpr& test = *node.a_expr;
+    const auto is_table_or_view = [](const PgQuery__Node* item) {
+      const std::string_view kind = LiteralText(*item);
+      return kind.size() == 1 && kind.find_first_of("rvmfp") == 0;
+    };
+    return test.kind == PG_QUERY__A__EXPR__KIND__AEXPR_IN && OperatorOf(test) == "=" &&
+           Is(*test.lexpr, *tables_.front().name, "relkind") &&
+           test.rexpr->node_case == PG_QUERY__NODE__NODE_LIST &&
+           std::ranges::all_of(ListOf(test.rexpr->list->n_items, test.rexpr->list->items),
+                               is_table_or_view);
   }
 
   bool IsLinked(const Item& item) const {

@@ -12,8 +12,8 @@
 
 namespace varve::sql {
 
-// The name, if the text is one query whose rows all come from rows of pg_class with that name, and
-// from their columns, types, keys and comments. Otherwise empty.
+// The name, if the text is one query whose rows all come from tables and views with that name in
+// pg_class, and from their columns, types, keys and comments. Otherwise empty.
 std::string_view OnlyRelationListedBy(const SyntaxTree& tree);
 
 }  // namespace varve::sql
