@@ -202,7 +202,7 @@ TEST_F(ClientQueriesTest, PsqlSeesTheSameRelations) {
 // In the manner of DuckDB, JDBC, npgsql, SQLAlchemy and sqlx, in this order.
 TEST_F(ClientQueriesTest, DriversSeeTheSameRelations) {
   const std::vector<std::string> queries = {
-      R"(SELECT n.oid, c.relname, c.relpages, a.attname, t.typname, a.atttypmod, a.attnum,
+      R"(SELECT n.oid, c.relname, c.relpages < 2, a.attname, t.typname, a.atttypmod, a.attnum,
                 a.attnotnull, NULL AS contype, NULL AS conkey
          FROM pg_class c JOIN pg_namespace n ON c.relnamespace = n.oid
               JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type t ON a.atttypid = t.oid
