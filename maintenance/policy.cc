@@ -111,15 +111,17 @@ absl::StatusOr<TablePolicy> LakeOptions::PolicyOf(int64_t table,
   const std::string* const encrypted = Find("encrypted");
   TablePolicy policy{.is_paused = Find(kPausedOption, table) != nullptr,
                      .is_encrypted = encrypted != nullptr && *encrypted == "true"};
-  const auto is_on = [&](std::string_view key) -> absl::StatusOr<bool> {
+  const auto is_on = [&](std::string_view key, bool by_default) -> absl::StatusOr<bool> {
     const std::string* const value = Find(key, table, schema);
-    bool result = true;
+    bool result = by_default;
     if (value == nullptr || absl::SimpleAtob(*value, &result)) return result;
     return BadOption(key, *value, "a boolean");
   };
-  VARVE_ASSIGN_OR_RETURN(const bool compacts, is_on("auto_compact"));
+  VARVE_ASSIGN_OR_RETURN(const bool compacts, is_on("auto_compact", true));
   policy.is_exempt = !compacts;
-  VARVE_ASSIGN_OR_RETURN(policy.has_partition_folders, is_on("hive_file_pattern"));
+  // A folder's name would show an encrypted lake's values.
+  VARVE_ASSIGN_OR_RETURN(policy.has_partition_folders,
+                         is_on("hive_file_pattern", !policy.is_encrypted));
   if (const std::string* const value = Find("target_file_size", table, schema)) {
     policy.target_bytes = ParseNumber<int64_t>(*value).value_or(0);
     if (policy.target_bytes <= 0) return BadOption("target_file_size", *value, "a number of bytes");

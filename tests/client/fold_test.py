@@ -51,6 +51,18 @@ class SurveyTest(unittest.TestCase):
         self.assertEqual(json.loads(health)["small_files"], 2)
 
 
+class EncryptedPartitionTest(FoldCase):
+    def test_a_path_does_not_show_the_partition_value(self):
+        self.server = self.enterContext(Server())
+        self.duck = self.server.attach("lake", "ENCRYPTED")
+        self.duck.sql("CREATE TABLE t (p VARCHAR); ALTER TABLE t SET PARTITIONED BY (p);"
+                      "INSERT INTO t VALUES ('secret')")
+        self.apply()
+        self.assertEqual(["secret" in path for path in self.files()], [False])
+        self.duck.sql("INSERT INTO t SELECT 'secret' FROM range(50); CHECKPOINT lake")
+        self.assertEqual(self.duck.sql("SELECT count(*) FROM t WHERE p = 'secret'"), [(51,)])
+
+
 class ColumnsTest(FoldCase):
     def setUp(self):
         self.serve()
