@@ -1,12 +1,11 @@
 #include "sql/joins/aggregation.h"
 
+#include <algorithm>
 #include <array>
 #include <cassert>
 #include <cstring>
-#include <numeric>
-#include <utility>
 
-#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "base/status.h"
 #include "base/text.h"
 
@@ -18,13 +17,10 @@ namespace {
 
 // Returns how many are not NULL.
 template <typename Visit>
-int64_t ForEachValue(const SelectedValues& values, const Visit& visit) {
+int64_t ForEachValue(const SelectedValues& values, const Aggregation::Run& run,
+                     const Visit& visit) {
   int64_t count = 0;
-  const std::span<const uint8_t> nulls = values.column->nulls();
-  if (nulls.size() <= values.rows.size() &&
-      (nulls.empty() || std::memchr(nulls.data(), 0, nulls.size()) == nullptr))
-    return 0;
-  for (size_t i = 0; i < values.rows.size(); ++i) {
+  for (size_t i = run.first, end = i + run.size; i < end; ++i) {
     if (values.is_null(i)) continue;
     visit(i);
     ++count;
@@ -53,78 +49,138 @@ int128_t SumOf(std::span<const int64_t> values) {
   return (int128_t{high} << 32) + (wrapped - (high << 32)) - int128_t{kBias} * values.size();
 }
 
+// Where the rows end that have the key of row `first`.
+uint32_t EndOfRun(const ColumnVector& keys, uint32_t first) {
+  const std::span<const int64_t> values = keys.int64s();
+  const std::span<const uint8_t> nulls = keys.nulls();
+  const auto are_same = [](auto rest) {
+    return std::equal(rest.begin() + 1, rest.end(), rest.begin());
+  };
+  if (first == 0 && are_same(values) && are_same(nulls)) return values.size();
+  uint32_t end = first + 1;
+  while (end < values.size() && values[end] == values[first] && nulls[end] == nulls[first]) ++end;
+  return end;
+}
+
 }  // namespace
 
-absl::Status Aggregation::Add(const JoinedBatch& rows, BatchEvaluator* evaluator, JoinRun* run) {
+uint32_t Aggregation::AddGroup() {
+  states_.resize(states_.size() + aggregates_.size());
+  return groups_++;
+}
+
+Aggregation::State& Aggregation::StateOf(const Run& run, size_t aggregate) {
+  assert(run.group < groups_ && aggregate < aggregates_.size());
+  return states_[run.group * aggregates_.size() + aggregate];
+}
+
+void Aggregation::AddSums(size_t aggregate, const SelectedValues& values,
+                          std::span<const Run> runs) {
+  const bool is_plain = IsWholeColumnWithoutNulls(values);
+  for (const Run& run : runs) {
+    State& state = StateOf(run, aggregate);
+    if (is_plain) {
+      state.count += run.size;
+      state.sum += SumOf(values.column->int64s().subspan(run.first, run.size));
+      continue;
+    }
+    int128_t sum = 0;  // a member would be written for each row
+    state.count += ForEachValue(values, run, [&](size_t i) { sum += values.int64_at(i); });
+    state.sum += sum;
+  }
+}
+
+void Aggregation::AddExtremes(size_t aggregate, const SelectedValues& values,
+                              std::span<const Run> runs) {
+  const Oid type = aggregates_[aggregate].type.oid;
+  const ValueOrder worse = aggregates_[aggregate].function == AggregateKind::kMin
+                               ? ValueOrder::kGreater
+                               : ValueOrder::kLess;
+  for (const Run& run : runs) {
+    State& state = StateOf(run, aggregate);
+    Datum best = state.count > 0 ? state.extreme[0] : Datum();
+    state.count += ForEachValue(values, run, [&](size_t i) {
+      if (OrderOfValues(type, values.at(i), best) != worse) best = values.at(i);
+    });
+    state.extreme = Row(std::span(&best, 1));
+  }
+}
+
+absl::StatusOr<size_t> Aggregation::AddTexts(size_t aggregate, const SelectedValues& values,
+                                             const SelectedValues& separators,
+                                             std::span<const Run> runs) {
   size_t bytes = 0;
-  for (size_t place = 0; place < states_.size(); ++place) {
+  for (const Run& run : runs) {
+    State& state = StateOf(run, aggregate);
+    ForEachValue(values, run, [&](size_t i) {
+      if (std::max(bytes, state.text.size()) > kOwnJoinBytes) return;
+      const size_t before = state.text.size();
+      if (state.count++ > 0 && !separators.is_null(i)) state.text += separators.at(i).bytes();
+      state.text += values.at(i).bytes();
+      bytes += state.text.size() - before;
+    });
+    if (std::max(bytes, state.text.size()) > kOwnJoinBytes)
+      return LeaveToGeneralEngine("a text is too long");
+  }
+  return bytes;
+}
+
+absl::Status Aggregation::Add(const JoinedBatch& rows, std::span<const Run> runs,
+                              BatchEvaluator* evaluator, JoinRun* run) {
+  assert(
+      std::ranges::all_of(runs, [&](const Run& one) { return one.first + one.size <= rows.size; }));
+  size_t bytes = 0;
+  for (size_t place = 0; place < aggregates_.size(); ++place) {
     const JoinPlan::Aggregate& aggregate = aggregates_[place];
-    State& state = states_[place];
     if (aggregate.arguments.empty()) {
-      state.count += static_cast<int64_t>(rows.size);
+      for (const Run& one : runs) StateOf(one, place).count += one.size;
       continue;
     }
     const SelectedValues values = evaluator->ValuesOf(aggregate.arguments.front(), rows);
+    if (aggregate.arguments.size() == 1 && IsSurelyAllNull(*values.column, rows.size)) continue;
     switch (aggregate.function) {
-      case AggregateKind::kCount: state.count += ForEachValue(values, [](size_t) {}); break;
-      case AggregateKind::kSum: {
-        if (IsWholeColumnWithoutNulls(values)) {
-          state.count += std::ssize(values.rows);
-          state.sum += SumOf(values.column->int64s());
-          break;
-        }
-        int128_t sum = 0;  // a member would be written for each row
-        state.count += ForEachValue(values, [&](size_t i) { sum += values.int64_at(i); });
-        state.sum += sum;
+      case AggregateKind::kCount:
+        for (const Run& one : runs)
+          StateOf(one, place).count += ForEachValue(values, one, [](size_t) {});
         break;
-      }
+      case AggregateKind::kSum: AddSums(place, values, runs); break;
       case AggregateKind::kMin:
-      case AggregateKind::kMax: {
-        const ValueOrder worse =
-            aggregate.function == AggregateKind::kMin ? ValueOrder::kGreater : ValueOrder::kLess;
-        Datum best = state.extreme[0];
-        state.count += ForEachValue(values, [&](size_t i) {
-          if (OrderOfValues(aggregate.type.oid, values.at(i), best) != worse) best = values.at(i);
-        });
-        state.extreme = Row(std::span(&best, 1));
-        break;
-      }
+      case AggregateKind::kMax: AddExtremes(place, values, runs); break;
       case AggregateKind::kStringAgg: {
         const SelectedValues separators = evaluator->ValuesOf(aggregate.arguments.back(), rows);
-        ForEachValue(values, [&](size_t i) {
-          if (state.text.size() > kOwnJoinBytes) return;
-          const size_t before = state.text.size();
-          if (state.count++ > 0 && !separators.is_null(i)) state.text += separators.at(i).bytes();
-          state.text += values.at(i).bytes();
-          bytes += state.text.size() - before;
-        });
-        if (state.text.size() > kOwnJoinBytes) return LeaveToGeneralEngine("a text is too long");
+        VARVE_ASSIGN_OR_RETURN(const size_t added, AddTexts(place, values, separators, runs));
+        bytes += added;
       }
     }
   }
   return run->Hold(bytes);
 }
 
-Row Aggregation::Results() const {
-  Row results(states_.size());
+ColumnBatch Aggregation::Results() const {
+  std::vector<PhysicalType> types(aggregates_.size());
+  std::ranges::transform(aggregates_, types.begin(),
+                         [](const JoinAggregate& one) { return PhysicalOf(one.type); });
+  ColumnBatch results(types);
   for (size_t i = 0; i < states_.size(); ++i) {
-    const JoinPlan::Aggregate& aggregate = aggregates_[i];
     const State& state = states_[i];
+    const JoinPlan::Aggregate& aggregate = aggregates_[i % aggregates_.size()];
+    ColumnVector& column = results.mutable_column(i % aggregates_.size());
     if (aggregate.function == AggregateKind::kCount) {
-      results.Set(i, Datum::Int64(state.count));
+      column.AppendInt64(state.count);
     } else if (state.count == 0) {
-      continue;
+      column.Append(Datum());
     } else if (aggregate.function == AggregateKind::kStringAgg) {
-      results.SetBytes(i, state.text);
+      column.Append(Datum::Bytes(state.text));
     } else if (aggregate.function != AggregateKind::kSum) {
-      results.Set(i, state.extreme[0]);
+      column.Append(state.extreme[0]);
     } else if (aggregate.type.oid == kNumericOid) {
-      results.SetBytes(i, ToText(TypeKind::kInt128, Datum::Int128(state.sum)));
+      column.Append(Datum::Bytes(ToText(TypeKind::kInt128, Datum::Int128(state.sum))));
     } else {
       // A join has too few rows for a sum of int4 to leave the range.
-      results.Set(i, Datum::Int64(static_cast<int64_t>(state.sum)));
+      column.AppendInt64(static_cast<int64_t>(state.sum));
     }
   }
+  results.SetNumRows(groups_);
   return results;
 }
 
@@ -132,34 +188,35 @@ absl::StatusOr<SourceRows> ReadGroups(const JoinSource& source, FilteredScan* sc
   assert(source.keys.size() == 1 && !source.aggregates.empty());
   constexpr size_t kBytesOfAggregate = 256;
   const size_t key = source.keys.front().column;
-  absl::btree_map<int64_t, Aggregation> groups;  // keys mostly ascend
+  SourceRows rows{.batch = ColumnBatch(std::array{PhysicalType::kInt64})};
+  rows.SetColumns({&key, 1});
+  Aggregation aggregation(source.aggregates);
+  absl::flat_hash_map<int64_t, uint32_t> groups;
+  std::vector<Aggregation::Run> runs;
   while (scan != nullptr) {
     VARVE_ASSIGN_OR_RETURN(const bool has_rows, scan->Next());
     if (!has_rows) break;
-    const std::span<const int64_t> keys = scan->current().column(key).int64s();
-    const std::span<const uint8_t> nulls = scan->current().column(key).nulls();
-    const bool has_one_key = std::equal(keys.begin() + 1, keys.end(), keys.begin()) &&
-                             std::equal(nulls.begin() + 1, nulls.end(), nulls.begin());
-    for (uint32_t first = 0, end = has_one_key ? keys.size() : 0; first < keys.size();
-         first = end) {
-      while (end < keys.size() && keys[end] == keys[first] && nulls[end] == nulls[first]) ++end;
-      if (nulls[first] != 0) continue;
-      const auto [group, is_new] = groups.try_emplace(keys[first], source.aggregates);
-      if (is_new) VARVE_RETURN_IF_ERROR(run->Hold(kBytesOfAggregate * source.aggregates.size()));
-      Selection rows(end - first);
-      std::iota(rows.begin(), rows.end(), first);
-      VARVE_RETURN_IF_ERROR(
-          group->second.Add(scan->AsJoined(std::move(rows)), &scan->evaluator(), run));
+    const ColumnVector& keys = scan->current().column(key);
+    const size_t groups_before = groups.size();
+    runs.clear();
+    for (uint32_t first = 0, end = 0; first < keys.size(); first = end) {
+      end = EndOfRun(keys, first);
+      if (keys.is_null(first)) continue;
+      const auto [group, is_new] = groups.try_emplace(keys.int64s()[first]);
+      if (is_new) {
+        group->second = aggregation.AddGroup();
+        rows.batch.mutable_column(0).AppendInt64(group->first);
+      }
+      runs.push_back({.group = group->second, .first = first, .size = end - first});
     }
-  }
-  SourceRows rows{.batch = ColumnBatch(std::array{PhysicalType::kInt64})};
-  rows.SetColumns({&key, 1});
-  for (const auto& [value, aggregation] : groups) {
-    rows.batch.mutable_column(0).AppendInt64(value);
-    rows.aggregates.push_back(aggregation.Results());
+    VARVE_RETURN_IF_ERROR(
+        run->Hold((groups.size() - groups_before) * source.aggregates.size() * kBytesOfAggregate));
+    VARVE_RETURN_IF_ERROR(
+        aggregation.Add(scan->AsJoined(SelectAll(keys.size())), runs, &scan->evaluator(), run));
   }
   rows.batch.SetNumRows(groups.size());
-  rows.aggregates.push_back(Aggregation(source.aggregates).Results());
+  aggregation.AddGroup();  // of no rows
+  rows.aggregates = aggregation.Results();
   return rows;
 }
 

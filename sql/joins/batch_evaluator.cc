@@ -46,13 +46,6 @@ bool LacksPartner(std::span<const uint32_t> rows) {
   return lacking != 0;
 }
 
-// Looks only where that costs less than to copy so many rows.
-bool IsSurelyAllNull(const ColumnVector& column, size_t rows) {
-  constexpr size_t kMarksPerCopiedRow = 128;
-  return column.size() > 0 && column.size() <= rows * kMarksPerCopiedRow &&
-         std::memchr(column.nulls().data(), 0, column.size()) == nullptr;
-}
-
 SelectedValues NewValues(const PgType& type, Selection rows) {
   SelectedValues values{.computed = std::make_unique<ColumnVector>(PhysicalOf(type))};
   values.SetRows(std::move(rows));
@@ -141,6 +134,12 @@ JoinedBatch JoinedBatch::Select(std::span<const uint32_t> selection) const {
   for (const Selection& of_source : rows)
     selected.rows.push_back(of_source.empty() ? Selection() : Gather(of_source, selection));
   return selected;
+}
+
+bool IsSurelyAllNull(const ColumnVector& column, size_t rows) {
+  constexpr size_t kMarksPerCopiedRow = 128;
+  return column.size() > 0 && column.size() <= rows * kMarksPerCopiedRow &&
+         std::memchr(column.nulls().data(), 0, column.size()) == nullptr;
 }
 
 void AppendRows(const ColumnVector& column, std::span<const uint32_t> rows, ColumnVector* values) {

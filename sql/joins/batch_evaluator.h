@@ -25,6 +25,9 @@ bool SelectsAll(std::span<const uint32_t> rows, size_t count);
 // values[selection[0]], values[selection[1]], …
 Selection Gather(std::span<const uint32_t> values, std::span<const uint32_t> selection);
 
+// Looks only where that costs less than to copy so many rows.
+bool IsSurelyAllNull(const ColumnVector& column, size_t rows);
+
 // Appends those rows of the column. kNoPartner stands for NULL.
 void AppendRows(const ColumnVector& column, std::span<const uint32_t> rows, ColumnVector* values);
 

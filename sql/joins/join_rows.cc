@@ -115,11 +115,12 @@ Datum JoinEvaluator::ValueOf(const JoinExpression& expression, std::string* scra
     case Kind::kColumn:
       return every_column_ != nullptr ? *every_column_ : ColumnValue(expression.column);
     case Kind::kConstant: return constants_[expression.index];
-    case Kind::kAggregate: return (*aggregates_)[expression.index];
+    case Kind::kAggregate: return aggregates_->column(expression.index).at(0);
     case Kind::kGroupAggregate: {
-      const std::vector<Row>& groups = sources_[expression.source()].aggregates;
+      const ColumnVector& groups =
+          sources_[expression.source()].aggregates.column(expression.index);
       const uint32_t row = current_[expression.source()];
-      return (row == kNoPartner ? groups.back() : groups[row])[expression.index];
+      return groups.at(row == kNoPartner ? groups.size() - 1 : row);
     }
     case Kind::kArithmetic: return Calculate(expression, scratch);
     case Kind::kComputed:

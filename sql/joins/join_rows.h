@@ -40,7 +40,7 @@ struct SourceRows {
   ColumnBatch batch;
   std::vector<size_t> slot_of;  // by column of the table: its place in the batch, if it was read
   KeyIndex index;               // valid while the batch is unchanged
-  std::vector<Row> aggregates;  // of a source with any: by row, and last those of no rows
+  ColumnBatch aggregates;       // of a source with any: by row, and last those of no rows
 
   const ColumnVector& column(size_t of_table) const { return batch.column(slot_of[of_table]); }
   Datum at(size_t of_table, uint32_t row) const {
@@ -92,7 +92,7 @@ class JoinEvaluator {
   // The row of each source that columns are taken from.
   std::vector<uint32_t>& current() { return current_; }
   // From now on, those of the plan's aggregates.
-  void SetAggregates(const Row* values) { aggregates_ = values; }
+  void SetAggregates(const ColumnBatch* values) { aggregates_ = values; }
   // Whether a cast or a calculation has failed. Its value was NULL.
   bool has_failed() const { return has_failed_; }
 
@@ -133,7 +133,7 @@ class JoinEvaluator {
   const Row& constants_;
   std::span<const SourceRows> sources_;
   std::vector<uint32_t> current_;
-  const Row* aggregates_ = nullptr;
+  const ColumnBatch* aggregates_ = nullptr;
   const Datum* every_column_ = nullptr;  // during OrderFor
   bool has_failed_ = false;
 };

@@ -37,6 +37,7 @@ class Joiner : public BatchReader {
         result_(plan_, sources_),
         offset_(CountOf(plan_.offset).value_or(0)),
         limit_(CountOf(plan_.limit).value_or(INT64_MAX)) {
+    aggregation_.AddGroup();
     TakeConditions(loaded->pruning);
   }
 
@@ -51,7 +52,7 @@ class Joiner : public BatchReader {
     is_streaming_ = merged_ != nullptr || (rest_ != nullptr && MayStream());
     while (rest_ != nullptr && !is_streaming_) VARVE_RETURN_IF_ERROR(AddNextBatch());
     if (!plan_.aggregates.empty()) {
-      const Row aggregates = aggregation_.Results();
+      const ColumnBatch aggregates = aggregation_.Results();
       evaluator_.by_row().SetAggregates(&aggregates);
       const absl::Status added = AddResult({.size = 1});
       evaluator_.by_row().SetAggregates(nullptr);
@@ -196,7 +197,8 @@ class Joiner : public BatchReader {
     }
     if (!conditions_.empty()) ApplyConditions(&joined);
     if (plan_.aggregates.empty()) return AddResult(std::move(joined));
-    return aggregation_.Add(joined, &evaluator_, run_.get());
+    const Aggregation::Run all{.size = static_cast<uint32_t>(joined.size)};
+    return aggregation_.Add(joined, {&all, 1}, &evaluator_, run_.get());
   }
 
   // As Extend, where no row has a second partner.

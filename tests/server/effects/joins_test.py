@@ -328,6 +328,15 @@ class JoinsTest(LargeTableTest):
                               (totals, "HAVING count(*) > 1"), ("f.path", "AND data_file_id < 1010")):
             self.same(query("CROSS JOIN", targets, f"WHERE f.table_id = t.table_id {more}) g"))
 
+    def test_lateral_aggregates_of_scattered_groups(self):
+        """The keys recur, are NULL, or form runs that span packs."""
+        totals = ("count(*) AS n, count(end_snapshot) AS ended, sum(row_id_start) AS s, sum(end_snapshot) AS e, "
+                  "min(path) AS first, max(end_snapshot) AS last, max(partial_max) AS nothing")
+        for key, condition in itertools.product(("begin_snapshot", "end_snapshot", "record_count", "data_file_id"),
+                                                ("", "AND row_id_start <> 50", f"AND {visible('', 50)}")):
+            self.assert_native(f"SELECT s.snapshot_id, g.* FROM ducklake_snapshot s CROSS JOIN LATERAL ("
+                               f"SELECT {totals} FROM ducklake_data_file WHERE {key} = s.snapshot_id {condition}) g")
+
     def test_the_first_partner_in_an_order(self):
         query = ("SELECT data_file_id, column_id FROM ducklake_data_file f LEFT JOIN {} (SELECT DISTINCT ON ({}) "
                  "data_file_id, column_id FROM ducklake_file_column_stats WHERE data_file_id < 1100 {} ORDER BY {}) s "
