@@ -16,7 +16,7 @@ SERVE_FLAGS = ("--maintain",)
 FIRST_COMMITS = 2  # after which Varve indexes the paths of the table, once after each start
 ROUNDS = 21
 ROUNDS_OF_RECENT_ROWS = 7
-ROUNDS_OF_INSERTS = 101
+ROUNDS_OF_SHORT_STATEMENTS = 101
 LARGE_RESULTS = ("files by a text that prunes nothing", "files in top-N order", "all files", "statistics of all tables",
                  "query recent rows", "count all rows", "query a small table at a time", "delete recent rows",
                  "replace recent rows")
@@ -41,7 +41,7 @@ IN_DUCKDB = {
 def _rounds_of(label: str) -> int:
     if label.endswith("recent rows"):
         return ROUNDS_OF_RECENT_ROWS
-    return ROUNDS_OF_INSERTS if label.startswith("insert") else ROUNDS
+    return ROUNDS_OF_SHORT_STATEMENTS if label.startswith(("insert", "statistics")) else ROUNDS
 
 
 def _print_floor(label: str, lake: LiveLake, varve: Catalog, before: Operation) -> None:
@@ -83,7 +83,7 @@ def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
 
     run = Comparison(f"{lake.files:,} files in use, DuckDB 2.0's statements", catalogs, only)
     for label, statement in live_statements.of_lake(lake).items():
-        run.time(label, ROUNDS, lambda catalog, _: clients[catalog].query(*statement), before=commit)
+        run.time(label, _rounds_of(label), lambda catalog, _: clients[catalog].query(*statement), before=commit)
     run.print_mean()
 
     run = Comparison(f"{lake.files:,} files in use, in DuckDB", catalogs, only)
