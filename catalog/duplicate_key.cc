@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/cord.h"
+#include "base/identifier.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/text.h"
 #include "relations/handle.h"
 
 namespace varve {
@@ -61,10 +61,7 @@ std::vector<std::string> DeclaredKeyOf(const RelationSchema& relation) {
 
 std::string PrimaryKeyName(std::string_view table) {
   constexpr std::string_view kEnding = "_pkey";
-  constexpr size_t kLongestName = 63;
-  std::string_view kept = table.substr(0, kLongestName - kEnding.size());
-  while (kept.size() < table.size() && !IsValidUtf8(kept)) kept.remove_suffix(1);
-  return StrCat(kept, kEnding);
+  return StrCat(TruncateIdentifier(table, kMaxIdentifierBytes - kEnding.size()), kEnding);
 }
 
 absl::StatusOr<std::optional<int64_t>> UniqueIdOf(const RelationSchema& relation,

@@ -7,6 +7,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/ducklake_type.h"
+#include "base/identifier.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
@@ -17,8 +18,7 @@ namespace {
 
 // PostgreSQL truncates longer names.
 std::string AsInlinedName(std::string_view column) {
-  constexpr size_t kMaxIdentifierBytes = 63;
-  return AsciiStrToLower(column.substr(0, kMaxIdentifierBytes));
+  return AsciiStrToLower(TruncateIdentifier(column));
 }
 
 // Only among the types that every backend stores as themselves or wider.

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/identifier.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -48,19 +49,15 @@ absl::Status ConstraintNeedsIndex(std::string_view name, std::string_view table)
 
 // "t_a_b_key". As in PostgreSQL, the longer part is cut until the name fits.
 std::string DefaultIndexName(const UniqueIndexDefinition& index, int attempt) {
-  constexpr size_t kLongestName = 63;
   const bool is_primary = index.kind == IndexKind::kPrimaryKey;
   std::string ending = index.is_constraint() ? "_key" : "_idx";
   if (is_primary) ending = "_pkey";
   if (attempt > 0) StrAppend(&ending, attempt);
   std::string table = index.table;
   std::string columns = is_primary ? "" : StrCat("_", StrJoin(index.columns, "_"));
-  while (table.size() + columns.size() + ending.size() > kLongestName) {
+  while (table.size() + columns.size() + ending.size() > kMaxIdentifierBytes) {
     std::string& longer = table.size() >= columns.size() ? table : columns;
-    while (longer.size() > 1 && (static_cast<uint8_t>(longer.back()) & 0xC0) == 0x80) {
-      longer.pop_back();  // a whole UTF-8 character
-    }
-    longer.pop_back();
+    longer.resize(TruncateIdentifier(longer, longer.size() - 1).size());
   }
   return StrCat(table, columns, ending);
 }

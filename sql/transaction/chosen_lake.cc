@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "base/identifier.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/lake_choice.h"
@@ -30,14 +31,6 @@ std::string FoldUnquoted(std::string_view text) {
   return folded;
 }
 
-std::string CutName(std::string name) {
-  constexpr size_t kLongestName = 63;
-  size_t size = std::min(name.size(), kLongestName);
-  while (size > 0 && (name[size] & 0xC0) == 0x80) --size;  // within a character
-  name.resize(size);
-  return name;
-}
-
 }  // namespace
 
 std::vector<std::string> SchemasOnSearchPath(const Database& database,
@@ -46,7 +39,7 @@ std::vector<std::string> SchemasOnSearchPath(const Database& database,
   const std::vector<std::string> folded = NamesOnSearchPath(FoldUnquoted(search_path));
   assert(folded.size() == names.size());
   for (size_t i = 0; i < names.size(); ++i) {
-    std::string name = CutName(folded[i]);
+    std::string name(TruncateIdentifier(folded[i]));
     if (name == names[i]) continue;
     if (database.FindLake(name) != nullptr || database.FindLake(names[i]) == nullptr)
       names[i] = std::move(name);

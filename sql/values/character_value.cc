@@ -3,14 +3,13 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/identifier.h"
 #include "base/strings.h"
 #include "base/text.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
 namespace {
-
-constexpr size_t kMaxNameBytes = 63;
 
 bool IsContinuation(char c) {
   return (static_cast<unsigned char>(c) & 0xc0) == 0x80;
@@ -74,12 +73,8 @@ absl::Status CheckEncoding(std::string_view text) {
 
 absl::Status FitCharacters(const PgType& type, TooLong too_long, std::string* scratch,
                            std::string_view* text) {
-  if (type.oid == kNameOid && text->size() > kMaxNameBytes) {
-    size_t end = kMaxNameBytes;
-    while (end > 0 && IsContinuation((*text)[end])) {
-      --end;
-    }
-    *text = text->substr(0, end);
+  if (type.oid == kNameOid) {
+    *text = TruncateIdentifier(*text);
     return absl::OkStatus();
   }
   if (type.oid == kCharOid) {

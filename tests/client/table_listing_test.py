@@ -145,6 +145,15 @@ class TableListingTest(unittest.TestCase):
                     query = f"SELECT relkind FROM pg_class WHERE relname = '{name}' {kinds}"
                     self.assertEqual(rows_of(session.attempt(query)), [(kind,)], query)
 
+    def test_a_derived_name_is_truncated_between_characters(self):
+        with Server() as server:
+            server.attach()
+            session, table = self.connect(server), "n" + "é" * 31
+            rows_of(session.attempt(f"CREATE TABLE {table} (k int PRIMARY KEY, v int UNIQUE)"))
+            names = rows_of(session.attempt("""SELECT typname FROM pg_type WHERE typname LIKE '_né%'
+                UNION ALL SELECT conname FROM pg_constraint WHERE conname LIKE 'né%' ORDER BY 1"""))
+            self.assertEqual(names, [(f"_{table[:31]}",), (f"{table[:29]}_pkey",), (f"{table[:29]}_v_key",)])
+
     def test_a_reader_sees_only_what_is_granted(self):
         with Server() as server:
             server.attach().sql("CREATE TABLE a (x INT); CREATE TABLE b (x INT)")

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/identifier.h"
 #include "sql/limits/limits.h"
 #include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
@@ -28,8 +29,6 @@ constexpr auto kCatalogLinks = std::to_array<CatalogLink>({
 });
 
 using Conjuncts = std::vector<const PgQuery__Node*>;
-
-constexpr size_t kLongestName = 63;  // a longer literal is truncated
 
 // Empty unless the node is a string literal.
 std::string_view LiteralText(const PgQuery__Node& node) {
@@ -59,7 +58,8 @@ class ListingArm {
     for (const PgQuery__Node* condition : conditions_) {
       for (const auto& [one, other] : SidesOf(*condition)) {
         const std::string_view name = LiteralText(*other);
-        if (Is(*one, *tables_.front().name, "relname") && name.size() <= kLongestName) return name;
+        if (Is(*one, *tables_.front().name, "relname") && name == TruncateIdentifier(name))
+          return name;
       }
     }
     return {};

@@ -6,6 +6,7 @@
 #include <map>
 #include <vector>
 
+#include "base/identifier.h"
 #include "base/strings.h"
 #include "sql/tables/scalar_function.h"
 #include "sql/tables/system/definition_text.h"
@@ -139,7 +140,7 @@ void TypeRows(const SystemContext& context, RowWriter* rows) {
                .functions = of_records},
               schema->oid(), relation.oid, rows);
       AddType({.oid = relation.row_array_type,
-               .name = StrCat("_", relation.name).substr(0, 63),
+               .name = std::string(TruncateIdentifier(StrCat("_", relation.name))),
                .category = 'A',
                .align = 'd',
                .element = relation.row_type,
