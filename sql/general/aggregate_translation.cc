@@ -348,7 +348,7 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
       return no_function();
     }
     result.type = {kTextOid};
-    result.sql = apply(name, StrCat(first.sql, ", ", arguments[1].sql));
+    result.sql = apply(name, StrCat(first.sql, ", coalesce(", arguments[1].sql, ", '')"));
   } else if (name == "json_agg" || name == "jsonb_agg") {
     VARVE_ASSIGN_OR_RETURN(const std::string value, AsJson(first, false));
     const std::string_view between = is_row || IsArrayType(type) ? "', \n '" : "', '";
