@@ -1,9 +1,10 @@
 // PostgreSQL's limit on the length of an identifier.
 //
-// Thread-safety: free function.
+// Thread-safety: free functions.
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 
 namespace varve {
@@ -11,11 +12,11 @@ namespace varve {
 inline constexpr size_t kMaxIdentifierBytes = 63;
 
 // The longest prefix of whole UTF-8 characters that fits into `max_bytes`.
-inline std::string_view TruncateIdentifier(std::string_view name,
-                                           size_t max_bytes = kMaxIdentifierBytes) {
-  if (name.size() <= max_bytes) return name;
-  while (max_bytes > 0 && (name[max_bytes] & 0xC0) == 0x80) --max_bytes;
-  return name.substr(0, max_bytes);
-}
+std::string_view TruncateIdentifier(std::string_view name, size_t max_bytes = kMaxIdentifierBytes);
+
+// The default name of an index or a sequence: "table_columns_label", or "table_label" without
+// columns. The longer of the first two parts is truncated until the name fits.
+std::string DerivedIdentifier(std::string_view table, std::string_view columns,
+                              std::string_view label);
 
 }  // namespace varve

@@ -60,8 +60,7 @@ std::vector<std::string> DeclaredKeyOf(const RelationSchema& relation) {
 }
 
 std::string PrimaryKeyName(std::string_view table) {
-  constexpr std::string_view kEnding = "_pkey";
-  return StrCat(TruncateIdentifier(table, kMaxIdentifierBytes - kEnding.size()), kEnding);
+  return DerivedIdentifier(table, "", "pkey");
 }
 
 absl::StatusOr<std::optional<int64_t>> UniqueIdOf(const RelationSchema& relation,

@@ -47,19 +47,13 @@ absl::Status ConstraintNeedsIndex(std::string_view name, std::string_view table)
                    "Use ALTER TABLE ... DROP CONSTRAINT.");
 }
 
-// "t_a_b_key". As in PostgreSQL, the longer part is cut until the name fits.
+// "t_a_b_key"
 std::string DefaultIndexName(const UniqueIndexDefinition& index, int attempt) {
   const bool is_primary = index.kind == IndexKind::kPrimaryKey;
-  std::string ending = index.is_constraint() ? "_key" : "_idx";
-  if (is_primary) ending = "_pkey";
-  if (attempt > 0) StrAppend(&ending, attempt);
-  std::string table = index.table;
-  std::string columns = is_primary ? "" : StrCat("_", StrJoin(index.columns, "_"));
-  while (table.size() + columns.size() + ending.size() > kMaxIdentifierBytes) {
-    std::string& longer = table.size() >= columns.size() ? table : columns;
-    longer.resize(TruncateIdentifier(longer, longer.size() - 1).size());
-  }
-  return StrCat(table, columns, ending);
+  std::string label = index.is_constraint() ? "key" : "idx";
+  if (is_primary) label = "pkey";
+  if (attempt > 0) StrAppend(&label, attempt);
+  return DerivedIdentifier(index.table, is_primary ? "" : StrJoin(index.columns, "_"), label);
 }
 
 absl::StatusOr<UniqueIndexDefinition> UniqueIndexOf(const PgQuery__IndexStmt& create) {

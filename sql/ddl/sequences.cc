@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/identifier.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -131,10 +132,17 @@ absl::StatusOr<std::string> MakeSequenceOf(const LakeTransactionRef& lake, std::
                                            std::string_view column, SequenceDefinition sequence) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const LakeDefinitions> definitions,
                          LakeDefinitions::Read(lake));
-  const std::string base =
-      !sequence.name.empty() ? sequence.name : StrCat(table, "_", column, "_seq");
-  sequence.name = base;
-  for (int i = 1; definitions->HasName(sequence.name); ++i) sequence.name = StrCat(base, i);
+  const auto is_taken = [&](const std::string& name) {
+    return name == table || definitions->HasName(name) || lake->rows.FindRelation(name) != nullptr;
+  };
+  if (sequence.name.empty()) {
+    sequence.name = DerivedIdentifier(table, column, "seq");
+    for (int i = 1; is_taken(sequence.name); ++i)
+      sequence.name = DerivedIdentifier(table, column, StrCat("seq", i));
+  } else if (is_taken(sequence.name)) {
+    return MakeError(sqlstate::kDuplicateTable,
+                     StrCat("relation \"", sequence.name, "\" already exists"));
+  }
   sequence.owner = std::string(table);
   sequence.owner_column = std::string(column);
   lake->lake->sequences->Forget(sequence.name);

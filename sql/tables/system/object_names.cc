@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/identifier.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/tables/scalar_function.h"
@@ -23,7 +24,7 @@ struct ObjectName {
   std::string name;
 };
 
-std::optional<ObjectName> ParseName(std::string_view text) {
+std::optional<ObjectName> ParseName(std::string_view text, size_t max_bytes = kMaxIdentifierBytes) {
   std::vector<std::string> parts(1);
   bool is_quoted = false;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -44,6 +45,7 @@ std::optional<ObjectName> ParseName(std::string_view text) {
   if (is_quoted || parts.size() > 3) {  // a database may stand before the schema
     return std::nullopt;
   }
+  for (std::string& part : parts) part.resize(TruncateIdentifier(part, max_bytes).size());
   const size_t last = parts.size() - 1;
   return ObjectName{.schema = last > 0 ? parts[last - 1] : std::string(), .name = parts[last]};
 }
@@ -109,6 +111,35 @@ std::string NameOfFunction(Oid oid) {
   return std::to_string(oid);
 }
 
+// A relation, a schema or a role.
+std::optional<Oid> FindNamed(const SystemContext& context, Oid type,
+                             const std::optional<ObjectName>& parsed) {
+  if (!parsed.has_value()) {
+    return std::nullopt;
+  }
+  if (type == kRegclassOid) {
+    const FoundRelation relation = FindRelation(context, parsed->schema, parsed->name);
+    if (!relation) {
+      return std::nullopt;
+    }
+    return relation.index != nullptr ? relation.index->oid : relation.relation->oid;
+  }
+  if (type == kRegnamespaceOid) {
+    for (const SystemSchema* schema : AllSchemas(context)) {
+      if (schema->name() == parsed->name) {
+        return schema->oid();
+      }
+    }
+    return std::nullopt;
+  }
+  for (const Role& role : RolesOf(context)) {
+    if (role.name == parsed->name) {
+      return role.oid;
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 RowType FindRowType(const SystemContext& context, Oid type) {
@@ -144,31 +175,11 @@ std::optional<Oid> FindObject(const SystemContext& context, Oid type, std::strin
   if (type == kRegprocOid || type == kRegprocedureOid) {
     return FindFunction(name);
   }
-  const std::optional<ObjectName> parsed = ParseName(name);
-  if (!parsed.has_value()) {
-    return std::nullopt;
-  }
-  if (type == kRegclassOid) {
-    const FoundRelation relation = FindRelation(context, parsed->schema, parsed->name);
-    if (!relation) {
-      return std::nullopt;
-    }
-    return relation.index != nullptr ? relation.index->oid : relation.relation->oid;
-  }
-  if (type == kRegnamespaceOid) {
-    for (const SystemSchema* schema : AllSchemas(context)) {
-      if (schema->name() == parsed->name) {
-        return schema->oid();
-      }
-    }
-    return std::nullopt;
-  }
-  for (const Role& role : RolesOf(context)) {
-    if (role.name == parsed->name) {
-      return role.oid;
-    }
-  }
-  return std::nullopt;
+  // A stored catalog can have longer names than PostgreSQL, and defaults that refer to them.
+  const std::optional<Oid> oid = FindNamed(context, type, ParseName(name, SIZE_MAX));
+  return oid.has_value() || name.size() <= kMaxIdentifierBytes
+             ? oid
+             : FindNamed(context, type, ParseName(name));
 }
 
 absl::StatusOr<Oid> OidOfObject(const SystemContext& context, Oid type, std::string_view name) {

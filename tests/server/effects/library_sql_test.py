@@ -41,6 +41,25 @@ class LibrarySqlTest(ComparedTest):
             SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef | SET search_path = ''
             SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef""")
 
+    def test_derived_names_fit_an_identifier(self):
+        """Only PostgreSQL sends a notice for a truncated name."""
+        for table, column in (("t" * 57, "id"), ("t" * 70, "c" * 70), ("n" + "é" * 31, "€" * 21), ("t", "é" * 40)):
+            self.same(f"""SET client_min_messages = warning
+                CREATE TABLE {table} ({column} serial UNIQUE, k int PRIMARY KEY)
+                CREATE INDEX ON {table} ({column}) | CREATE INDEX ON {table} ({column}, k)
+                INSERT INTO {table} (k) VALUES (1), (2) | SELECT * FROM {table} ORDER BY k
+                SELECT relname FROM pg_class WHERE relname ~ '^(ttt|né|t_é)' ORDER BY 1
+                SELECT to_regclass('{table}')::text, 'public.{table}'::regclass::text
+                SELECT nextval(pg_get_serial_sequence('{table}', '{column}'::name)) | DROP TABLE {table}""")
+
+    def test_a_sequence_does_not_take_the_name_of_a_table(self):
+        self.same("""CREATE TABLE t_a_seq (x int) | CREATE TABLE t (a serial) | SELECT pg_get_serial_sequence('t', 'a')
+            CREATE TABLE u (a int GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME t_a_seq1))""")
+
+    def test_a_null_separator_is_empty(self):
+        for rest in ("NULL)", "NULL::text ORDER BY x DESC)", "nullif(',', ','))", "NULL) OVER (ORDER BY x)"):
+            self.same(f"SELECT string_agg(x, {rest} FROM (VALUES ('a'), (NULL), ('b')) v (x) ORDER BY 1")
+
     def test_a_correlated_subquery_takes_parameters_as_limit_and_offset(self):
         self.same("CREATE TABLE t AS SELECT i % 3 AS k, i FROM generate_series(1, 10) i")
         for inner in ("i FROM t WHERE k = o.k ORDER BY 1 DESC", "sum(i) FROM t WHERE k >= o.k GROUP BY k ORDER BY k",
