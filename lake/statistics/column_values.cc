@@ -33,15 +33,6 @@ Row WithFileBounds(Row statistics, const OwnedBounds& bounds) {
   return statistics;
 }
 
-// A widened bound leaves `is_exact` alone: it matters only where it is one of the whole table.
-OwnedBounds WidenMisreadBounds(const ColumnHistory& column, OwnedBounds bounds) {
-  if (!column.may_hold_nans() || column.is_repeated || !bounds.min || !bounds.max) return bounds;
-  const TypeKind kind = TypeOfColumn(column.type()).kind();
-  bounds.min = WidenMisreadBound(kind, *bounds.min, /*is_max=*/false);
-  bounds.max = WidenMisreadBound(kind, *bounds.max, /*is_max=*/true);
-  return bounds.min && bounds.max ? bounds : OwnedBounds{.is_exact = false};
-}
-
 }  // namespace
 
 DataFileFacts DataFileFacts::Of(const VisitedRow& data_file) {
@@ -87,12 +78,16 @@ ColumnValues::ColumnValues(const ColumnHistory* column, const IsShownFunction* i
       retained_(column->order()),
       live_(retained_) {}
 
+bool ColumnValues::Shows(const ColumnHistory::Version& version, SnapshotInterval rows) const {
+  const SnapshotInterval both = {.begin = std::max(rows.begin, version.interval.begin),
+                                 .end = std::min(rows.end, version.interval.end)};
+  return both.begin < both.end && is_shown_(both);
+}
+
 ColumnValues::Visibility ColumnValues::VisibilityOf(SnapshotInterval rows) const {
   Visibility visibility = Visibility::kNone;
   for (auto version = column_.versions.rbegin(); version != column_.versions.rend(); ++version) {
-    const SnapshotInterval both = {.begin = std::max(rows.begin, version->interval.begin),
-                                   .end = std::min(rows.end, version->interval.end)};
-    if (both.begin >= both.end || !is_shown_(both)) continue;
+    if (!Shows(*version, rows)) continue;
     if (!was_retyped_) return Visibility::kLatestType;
     if (version->type != column_.type()) return Visibility::kFormerType;
     visibility = Visibility::kLatestType;
@@ -159,6 +154,24 @@ void ColumnValues::AddBounds(const OwnedBounds& bounds, SnapshotInterval rows,
   range->AddValues(bounds.min, bounds.max);
 }
 
+// A widened bound leaves `is_exact` alone: it matters only where it is one of the whole table.
+OwnedBounds ColumnValues::WidenMisreadBounds(SnapshotInterval rows, OwnedBounds bounds) const {
+  if (!column_.may_hold_nans() || column_.is_repeated || !bounds.min || !bounds.max) return bounds;
+  // A snapshot reads the bounds with its own type. The wider margin of a float also serves a
+  // double.
+  for (const std::string_view type : {"float32", "float64"}) {
+    const auto reads_rows = [&](const ColumnHistory::Version& version) {
+      return version.type == type && Shows(version, rows);
+    };
+    if (type != column_.type() && std::ranges::none_of(column_.versions, reads_rows)) continue;
+    const TypeKind kind = TypeOfColumn(type).kind();
+    bounds.min = WidenMisreadBound(kind, *bounds.min, /*is_max=*/false);
+    bounds.max = WidenMisreadBound(kind, *bounds.max, /*is_max=*/true);
+    if (!bounds.min || !bounds.max) return {.is_exact = false};
+  }
+  return bounds;
+}
+
 PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const VisitedRow& statistics) {
   using namespace file_stats;  // NOLINT(google-build-using-namespace)
   const std::vector<Datum>& row = statistics.values();
@@ -179,8 +192,8 @@ PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const Visite
     const OwnedBounds stored = {.min = OwnedText(row[kMin]), .max = OwnedText(row[kMax])};
     const OwnedBounds retyped =
         was_retyped_ ? column_.UnderLatestType(file.first_schema, file.last_write, stored) : stored;
-    const OwnedBounds bounds =
-        WidenMisreadBounds(column_, file.has_name_mapping ? column_.OfAddedFile(retyped) : retyped);
+    const OwnedBounds bounds = WidenMisreadBounds(
+        file.interval, file.has_name_mapping ? column_.OfAddedFile(retyped) : retyped);
     if (bounds.min != stored.min || bounds.max != stored.max) {
       const bool is_outdated = retyped.min != stored.min || retyped.max != stored.max;
       PossibleValues as_stored = range;

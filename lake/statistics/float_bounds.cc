@@ -72,10 +72,11 @@ std::optional<std::string> WidenMisreadBound(TypeKind kind, std::string_view bou
   assert(kind == TypeKind::kFloat32 || kind == TypeKind::kFloat64);
   std::string scratch;
   Datum value;
-  if (IsWidenedBound(bound) || !ParseBound(kind, bound, &scratch, &value).ok() ||
-      !std::isfinite(value.float64_value())) {
+  if (!ParseBound(kind, bound, &scratch, &value).ok() || !std::isfinite(value.float64_value()))
     return std::string(bound);
-  }
+  // What was widened as a double is no float, and has no margin as one.
+  if (IsWidenedBound(bound) && ParseNumber<double>(bound) == value.float64_value())
+    return std::string(bound);
   return kind == TypeKind::kFloat32
              ? WidenIfMisread(static_cast<float>(value.float64_value()), bound, is_max)
              : WidenIfMisread(value.float64_value(), bound, is_max);

@@ -101,6 +101,24 @@ class FloatTest(LakeTest):
             self.assertEqual(self.duck.sql(extremes), [("5e-05", "0.5")], step)
             self.assertEqual(self.rows_of("t WHERE x = 0.00005"), 20, step)
 
+    def test_the_past_of_a_widened_float_is_found_in_a_file_of_doubles(self):
+        floats = [float32(value) for value in (7e-6, 5e-05, 0.47714254, 1e-45, 1e20, 3e20, -7e-6, 3.4028235e38, 0.5)]
+        steps = {"fold": lambda: self.server.varve("maintenance", "apply"), "flush": lambda: self.duck.sql(FLUSH),
+                 "merge": lambda: self.duck.sql(f"{FLUSH}; {MERGE}")}
+        for name, step in steps.items():
+            # One partition, and so one file, for each value.
+            self.duck.sql(f"CREATE TABLE {name} (p INT, x FLOAT); ALTER TABLE {name} SET PARTITIONED BY (p);"
+                          + "".join(f"INSERT INTO {name} VALUES ({p}, '{x!r}');" for p, x in enumerate(floats)))
+            past = self.value("SELECT max(snapshot_id) FROM lake.snapshots()")
+            self.duck.sql(f"ALTER TABLE {name} ALTER x TYPE DOUBLE; INSERT INTO {name} FROM {name} LIMIT 4")
+            step()
+            for x in floats:
+                with self.subTest(name, x=x):
+                    found = [self.rows_of(f"{name} AT (VERSION => {past}) WHERE x {operator} '{x!r}'::FLOAT")
+                             for operator in ("=", "<=", ">=")]
+                    self.assertEqual(found, [1, sum(y <= x for y in floats), sum(y >= x for y in floats)])
+        self.assertEqual(self.findings(), set())
+
     def test_the_past_of_a_widened_float_is_found_after_its_drop(self):
         for table, drop in ("t", "DROP TABLE t"), ("u", "ALTER TABLE u DROP x"):
             with self.subTest(drop):
