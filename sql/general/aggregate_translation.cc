@@ -196,7 +196,7 @@ absl::StatusOr<Expression> Translator::TranslateAggregate(const PgQuery__FuncCal
   result.is_constant = false;
   result.location = call.location;
   for (Expression& argument : arguments) {
-    if (argument.is_unknown()) {
+    if (argument.is_unknown() || (name == "string_agg" && argument.type.oid == kBpcharOid)) {
       const Oid type = name.starts_with("percentile") ? kFloat8Oid : kTextOid;
       VARVE_ASSIGN_OR_RETURN(argument, CoerceTo(std::move(argument), {type}));
     }
