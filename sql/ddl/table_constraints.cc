@@ -39,6 +39,18 @@ absl::StatusOr<std::vector<Row>> ReadWholeTable(const LakeTable& table) {
   }
 }
 
+absl::StatusOr<bool> NamesPrimaryKey(const LakeTransactionRef& lake, const RelationSchema& relation,
+                                     std::string_view name) {
+  if (DeclaredKeyOf(relation).empty()) return false;
+  if (name == PrimaryKeyName(relation.name)) return true;
+  VARVE_ASSIGN_OR_RETURN(const LakeDescription description, DescribeWithDefinitions(lake));
+  const SystemSchemaRef schema = DescribeLake(*lake->rows.directory(), description);
+  const SystemRelation* const shown = schema->Find(relation.name);
+  return shown != nullptr && std::ranges::any_of(shown->keys, [&](const SystemKey& key) {
+           return key.is_primary && key.name == name;
+         });
+}
+
 }  // namespace
 
 absl::StatusOr<RelationRef> RewriteWithKey(const LakeTransactionRef& lake,
@@ -96,11 +108,12 @@ absl::StatusOr<RelationRef> DropConstraint(const LakeTransactionRef& lake,
     VARVE_RETURN_IF_ERROR(ForgetUniqueIndex(lake, name));
     return relation;
   }
-  if (DeclaredKeyOf(*relation).empty() || name != PrimaryKeyName(relation->name)) {
+  VARVE_ASSIGN_OR_RETURN(const bool is_primary_key, NamesPrimaryKey(lake, *relation, name));
+  if (!is_primary_key) {
     const std::string message = NoSuchConstraint(name, relation->name);
     if (command.missing_ok == 0) {
       return MakeError(sqlstate::kUndefinedObject, message,
-                       "A primary key is always named TABLE_pkey.");
+                       "A primary key is named TABLE_pkey, numbered if taken.");
     }
     context.Tell("00000", StrCat(message, ", skipping"));
     return relation;

@@ -39,7 +39,8 @@ constexpr NoEffect kNoEffect[] = {
     {"SET transaction_deferrable, SET default_transaction_deferrable",
      "A transaction that only reads one lake never fails to serialize."},
     {"SET CONSTRAINTS ALL", "No constraint is deferrable."},
-    {"CONSTRAINT name", "Only UNIQUE keeps its name; a primary key is always named TABLE_pkey."},
+    {"CONSTRAINT name",
+     "Only UNIQUE keeps its name; a primary key is named TABLE_pkey, numbered if taken."},
     {"WITH security_barrier, WITH security_invoker, SET row_security",
      "A view reads with its caller's rights, and there are no row policies."},
     {"SET check_function_bodies, SET session_replication_role, SET default_text_search_config, SET "

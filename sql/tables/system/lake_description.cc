@@ -7,6 +7,7 @@
 #include <span>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/identifier.h"
 #include "base/strings.h"
 #include "catalog/duplicate_key.h"
 #include "catalog/relation_edits.h"
@@ -32,6 +33,24 @@ std::vector<SystemColumn> ColumnsOf(const RelationSchema& relation) {
   return columns;
 }
 
+// The name of a primary key is not stored. Where it is taken, the younger key gets a number.
+void NumberPrimaryKeys(std::span<SystemRelation> relations) {
+  std::ranges::sort(relations, {}, &SystemRelation::oid);
+  absl::flat_hash_set<std::string> taken;
+  for (const SystemRelation& relation : relations) {
+    taken.insert(relation.name);
+    for (const SystemKey& key : relation.keys) {
+      if (!key.is_primary) taken.insert(key.name);
+    }
+  }
+  for (SystemRelation& relation : relations) {
+    for (SystemKey& key : relation.keys) {
+      for (int number = 1; key.is_primary && !taken.insert(key.name).second; ++number)
+        key.name = DerivedIdentifier(relation.name, "", StrCat("pkey", number));
+    }
+  }
+}
+
 SystemSchemaRef SchemaOfLake(const LakeDescription& lake, std::vector<SystemRelation> described,
                              std::span<const RelationRef> relations) {
   // A table with a comment or an index comes already described.
@@ -42,6 +61,7 @@ SystemSchemaRef SchemaOfLake(const LakeDescription& lake, std::vector<SystemRela
       described.push_back(DescribeRelation(*relation, lake));
     }
   }
+  NumberPrimaryKeys(described);
   const bool is_public = lake.name == "public";
   const Oid oid = is_public ? kPublicSchemaOid : OidOfRelation(lake.number, 0);
   auto schema = std::make_shared<SystemSchema>(oid, lake.name, std::move(described));

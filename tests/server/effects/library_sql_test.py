@@ -56,6 +56,18 @@ class LibrarySqlTest(ComparedTest):
         self.same("""CREATE TABLE t_a_seq (x int) | CREATE TABLE t (a serial) | SELECT pg_get_serial_sequence('t', 'a')
             CREATE TABLE u (a int GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME t_a_seq1))""")
 
+    def test_primary_keys_get_distinct_names(self):
+        long = "u" * 58
+        self.same(f"""CREATE TABLE u_pkey (x int) | CREATE TABLE u (k int PRIMARY KEY)
+            CREATE TABLE {long}1 (k int PRIMARY KEY) | CREATE TABLE {long}2 (k int PRIMARY KEY)
+            SELECT conrelid::regclass::text, conname FROM pg_constraint WHERE conname ~ '^u.*pkey' ORDER BY 1
+            SELECT relkind FROM pg_class WHERE relname = 'u_pkey1' | ALTER TABLE u DROP CONSTRAINT u_pkey2
+            ALTER TABLE u DROP CONSTRAINT u_pkey1 | INSERT INTO u VALUES (1), (1)""")
+
+    def test_string_agg_drops_the_padding(self):
+        self.same("""CREATE TABLE t (c char(3)) | INSERT INTO t VALUES ('a'), ('b') | SELECT string_agg(c, ',') FROM t
+            SELECT string_agg(DISTINCT c, '-'::char(2)), string_agg(c, NULL ORDER BY c DESC) FROM t""")
+
     def test_a_null_separator_is_empty(self):
         for rest in ("NULL)", "NULL::text ORDER BY x DESC)", "nullif(',', ','))", "NULL) OVER (ORDER BY x)"):
             self.same(f"SELECT string_agg(x, {rest} FROM (VALUES ('a'), (NULL), ('b')) v (x) ORDER BY 1")
