@@ -165,7 +165,9 @@ void KeepExtraStatistics(const ColumnHistory& column, const Row& before, bool is
 }  // namespace
 
 bool TableCorrector::HasStatisticsToCheck(int64_t column) const {
-  return stored_.columns.contains(column) || columns_.at(column).was_retyped();
+  // Without a row of the table, as in a tag, the bounds of files can still be outdated or misread.
+  const ColumnHistory& history = columns_.at(column);
+  return stored_.columns.contains(column) || history.was_retyped() || history.may_hold_nans();
 }
 
 absl::Status TableCorrector::Scan(const std::set<int64_t>& columns) {

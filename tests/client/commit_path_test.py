@@ -171,6 +171,14 @@ class UnguardedTest(LakeTest):
         self.assertEqual(self.value("SELECT min(x)::VARCHAR FROM t"), "5e-05")
         self.assertEqual(self.findings(), set())
 
+    def test_verify_finds_misread_bounds_in_a_tag(self):
+        self.duck.sql("CREATE TABLE t AS SELECT 0.00005::FLOAT AS x FROM range(20); INSERT INTO t VALUES (1)")
+        self.server.varve("tag", "create", "old", "--at=1")
+        self.assertIn("bound-misread", self.server.varve("verify", "--ref=old"))
+        self.server.varve("heal")
+        self.server.varve("tag", "create", "old", "--replace", "--at=1")
+        self.assertNotIn("bound-misread", self.server.varve("verify", "--ref=old"))
+
     def test_heal_does_not_hide_doubled_rows(self):
         self.duck.sql(THREE_FILES)
         self.duck.sql(f"BEGIN; {MERGE}; {MERGE}; COMMIT")
