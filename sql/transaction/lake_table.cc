@@ -348,8 +348,9 @@ absl::StatusOr<LakeTable::Plan> LakeTable::PlanScan(const TableScan& scan) const
   } else if (scan.visible_at.has_value()) {
     plan.options.rows = ScanRows::kVisible;
     plan.at = scan.visible_at;
-    if (!transaction_->rows.base().state()->draft_reach.has_value()) {
-      // What is visible above the last snapshot is visible at it.
+    if (!transaction_->rows.base().state()->draft_reach.has_value() &&
+        transaction_->rows.row_changes().relations().empty()) {
+      // What is visible above the last snapshot is visible at it, unless rows came before theirs.
       plan.at = std::min(*plan.at, transaction_->rows.last_snapshot().value_or(0));
     }
   }
