@@ -155,7 +155,8 @@ void ColumnValues::AddBounds(const OwnedBounds& bounds, SnapshotInterval rows,
 }
 
 // A widened bound leaves `is_exact` alone: it matters only where it is one of the whole table.
-OwnedBounds ColumnValues::WidenMisreadBounds(SnapshotInterval rows, OwnedBounds bounds) const {
+OwnedBounds ColumnValues::WidenMisreadBounds(SnapshotInterval rows, bool has_nans,
+                                             OwnedBounds bounds) const {
   if (!column_.may_hold_nans() || column_.is_repeated || !bounds.min || !bounds.max) return bounds;
   // A snapshot reads the bounds with its own type. The wider margin of a float also serves a
   // double.
@@ -167,6 +168,8 @@ OwnedBounds ColumnValues::WidenMisreadBounds(SnapshotInterval rows, OwnedBounds 
     const TypeKind kind = TypeOfColumn(type).kind();
     bounds.min = WidenMisreadBound(kind, *bounds.min, /*is_max=*/false);
     bounds.max = WidenMisreadBound(kind, *bounds.max, /*is_max=*/true);
+    if (has_nans && bounds.min && bounds.max)
+      bounds.max = MaxBesideNans(kind, *bounds.min, *bounds.max);
     if (!bounds.min || !bounds.max) return {.is_exact = false};
   }
   return bounds;
@@ -192,8 +195,9 @@ PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const Visite
     const OwnedBounds stored = {.min = OwnedText(row[kMin]), .max = OwnedText(row[kMax])};
     const OwnedBounds retyped =
         was_retyped_ ? column_.UnderLatestType(file.first_schema, file.last_write, stored) : stored;
-    const OwnedBounds bounds = WidenMisreadBounds(
-        file.interval, file.has_name_mapping ? column_.OfAddedFile(retyped) : retyped);
+    const OwnedBounds bounds =
+        WidenMisreadBounds(file.interval, range.has_nans(),
+                           file.has_name_mapping ? column_.OfAddedFile(retyped) : retyped);
     if (bounds.min != stored.min || bounds.max != stored.max) {
       const bool is_outdated = retyped.min != stored.min || retyped.max != stored.max;
       PossibleValues as_stored = range;

@@ -105,7 +105,7 @@ class ColumnValues {
   // Whether a retained snapshot shows the rows with this version of the column.
   bool Shows(const ColumnHistory::Version& version, SnapshotInterval rows) const;
   Visibility VisibilityOf(SnapshotInterval rows) const;
-  OwnedBounds WidenMisreadBounds(SnapshotInterval rows, OwnedBounds bounds) const;
+  OwnedBounds WidenMisreadBounds(SnapshotInterval rows, bool has_nans, OwnedBounds bounds) const;
   PossibleValues RangeOfFile(const DataFileFacts& file, const VisitedRow& statistics);
   // nullopt: they are values of the type, in order.
   std::optional<WrongBounds::Cause> WhyNoBounds(const VisitedRow& statistics) const;

@@ -49,6 +49,15 @@ double AsReadBack(Float value) {
 }
 
 template <typename Float>
+std::optional<std::string> Widen(Float value, bool is_max) {
+  const Float outward = std::numeric_limits<Float>::infinity() * (is_max ? 1 : -1);
+  for (int units = 0; units < kMostMisreadUnits; ++units) value = std::nextafter(value, outward);
+  if (!std::isfinite(value)) return std::nullopt;
+  std::string widened = absl::StrFormat("%.16e", double{value});
+  return widened.replace(widened.find('e'), 1, kWidenedMark);
+}
+
+template <typename Float>
 std::optional<std::string> WidenIfMisread(Float value, std::string_view text, bool is_max) {
   const Float outward = std::numeric_limits<Float>::infinity() * (is_max ? 1 : -1);
   const auto is_beyond = [&](double a, double b) { return is_max ? a > b : a < b; };
@@ -59,11 +68,7 @@ std::optional<std::string> WidenIfMisread(Float value, std::string_view text, bo
     inner = std::nextafter(inner, -outward);
     is_misread |= !is_beyond(value, AsReadBack(inner));
   }
-  if (!is_misread) return std::string(text);
-  for (int units = 0; units < kMostMisreadUnits; ++units) value = std::nextafter(value, outward);
-  if (!std::isfinite(value)) return std::nullopt;
-  std::string widened = absl::StrFormat("%.16e", double{value});
-  return widened.replace(widened.find('e'), 1, kWidenedMark);
+  return is_misread ? Widen(value, is_max) : std::string(text);
 }
 
 }  // namespace
@@ -80,6 +85,21 @@ std::optional<std::string> WidenMisreadBound(TypeKind kind, std::string_view bou
   return kind == TypeKind::kFloat32
              ? WidenIfMisread(static_cast<float>(value.float64_value()), bound, is_max)
              : WidenIfMisread(value.float64_value(), bound, is_max);
+}
+
+std::optional<std::string> MaxBesideNans(TypeKind kind, std::string_view min,
+                                         std::string_view max) {
+  assert(kind == TypeKind::kFloat32 || kind == TypeKind::kFloat64);
+  std::string scratch;
+  Datum low;
+  Datum high;
+  if (!ParseBound(kind, min, &scratch, &low).ok() || !ParseBound(kind, max, &scratch, &high).ok() ||
+      low.float64_value() != high.float64_value()) {
+    return std::string(max);
+  }
+  return kind == TypeKind::kFloat32
+             ? Widen(static_cast<float>(high.float64_value()), /*is_max=*/true)
+             : Widen(high.float64_value(), /*is_max=*/true);
 }
 
 bool IsWidenedBound(std::string_view bound) {

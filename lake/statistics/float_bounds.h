@@ -22,6 +22,10 @@ namespace varve {
 // would have to be infinite. Applying it twice changes nothing more. Requires: a float kind.
 std::optional<std::string> WidenMisreadBound(TypeKind kind, std::string_view bound, bool is_max);
 
+// For `x <> c`, DuckDB skips a file whose bounds are both c, even if it has NaNs. Returns `max`,
+// widened if it equals `min`. nullopt: it would have to be infinite. Requires: a float kind.
+std::optional<std::string> MaxBesideNans(TypeKind kind, std::string_view min, std::string_view max);
+
 bool IsWidenedBound(std::string_view bound);
 
 }  // namespace varve

@@ -1,11 +1,13 @@
 """What the commit pipeline corrects and refuses, as DuckDB sees it."""
 
+import contextlib
 import csv
 import io
 import random
 import struct
 import unittest
 
+import psycopg2
 from harness import CommandError, Server
 
 
@@ -90,6 +92,18 @@ class FloatTest(LakeTest):
                 self.assert_filters(kind, values)
                 self.assertEqual(self.findings(), set())
 
+    def test_nans_differ_from_the_only_number_of_their_file(self):
+        for kind in "FLOAT", "DOUBLE":
+            for number in "0.5", "0", "inf", "-inf":
+                for count in 10, 1:  # in a file, or inlined until the fold
+                    with self.subTest(kind=kind, number=number, count=count):
+                        self.duck.sql(f"CREATE OR REPLACE TABLE t AS SELECT x::{kind} AS x "
+                                      f"FROM (VALUES ('{number}'), ('nan')) v(x), range({count})")
+                        self.server.varve("maintenance", "apply")
+                        self.assertEqual([self.rows_of(f"t WHERE x {operator} '{number}'::{kind}")
+                                          for operator in ("<>", "=")], [count, count])
+        self.assertEqual(self.findings(), set())
+
     def test_a_widened_bound_answers_no_aggregate(self):
         self.duck.sql("CREATE TABLE t AS SELECT 0.5::FLOAT AS x FROM range(20)")
         extremes = "SELECT min(x)::VARCHAR, max(x)::VARCHAR FROM t"
@@ -127,6 +141,23 @@ class FloatTest(LakeTest):
                 self.duck.sql(f"ALTER TABLE {table} ALTER x TYPE DOUBLE; FROM {table} WHERE x > 1; {drop}")
                 self.assertEqual(self.rows_of(f"{table} AT (VERSION => {past}) WHERE x >= 5.9::FLOAT"), 20)
                 self.assertEqual(self.findings(), set())
+
+
+class OwnRowsTest(LakeTest):
+    def test_rows_of_the_next_snapshot_are_read_before_it_is_written(self):
+        self.duck.sql(THREE_FILES)
+        visible = "FROM ducklake_data_file WHERE {0} >= begin_snapshot AND ({0} < end_snapshot OR end_snapshot IS NULL)"
+        changes = """UPDATE ducklake_data_file SET end_snapshot = 4 WHERE data_file_id = 0;
+            INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path) VALUES (7, 1, 4, 'new')"""
+        for snapshot, ids in (3, [0, 1, 2]), (4, [1, 2, 7]), (10**9, [1, 2, 7]):
+            files = visible.format(snapshot)
+            for query, expected in ((f"SELECT data_file_id {files} ORDER BY 1", ids),
+                                    (f"SELECT sum(data_file_id) {files}", [sum(ids)]),
+                                    (f"DELETE {files} RETURNING data_file_id", ids)):
+                with self.subTest(query), contextlib.closing(psycopg2.connect(self.server.conninfo())) as connection:
+                    cursor = connection.cursor()
+                    cursor.execute(f"{changes}; {query}")
+                    self.assertEqual(sorted(value for (value,) in cursor), expected)
 
 
 class AddedTypesTest(LakeTest):
