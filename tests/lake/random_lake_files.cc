@@ -34,6 +34,10 @@ void RandomLake::AddStatistics(const Rows& columns, bool whole, DataFile* file) 
     if (nulls < records && (whole || !OneIn(8))) {
       statistics.min_value = ValueOf(type);
       statistics.max_value = ValueOf(type);
+      // The model keeps bounds as they were sent, and equal ones are widened beside NaNs.
+      while (type == "float64" && statistics.max_value == statistics.min_value) {
+        statistics.max_value = ValueOf(type);
+      }
       if (IsSmaller(type, *statistics.max_value, *statistics.min_value)) {
         std::swap(statistics.min_value, statistics.max_value);
       }
