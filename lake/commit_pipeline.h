@@ -64,6 +64,8 @@ struct PendingCommit {
   // Of kClient, on a server that writes files: replaces the delete files that table_changes would
   // misdate.
   std::function<absl::Status()> date_deletes;
+  // Of kClient: corrects the new files that falsely claim to have no NaNs; may be null.
+  std::function<absl::Status()> correct_nan_flags;
   // Of kClient, on a server that writes files: an unclaimed data path gets its owner record.
   bool claims_data_path = false;
   // Of kClient: the counters of a dropped lake that clients may still have cached under this name.

@@ -1,15 +1,12 @@
 #include "maintenance/dated_deletes.h"
 
 #include <algorithm>
-#include <atomic>
 #include <cassert>
 #include <map>
 #include <memory>
 #include <optional>
-#include <thread>
 #include <tuple>
 
-#include "absl/functional/function_ref.h"
 #include "absl/time/clock.h"
 #include "base/log.h"
 #include "base/status.h"
@@ -21,9 +18,9 @@
 #include "lake/files/lake_storage.h"
 #include "maintenance/fold_inputs.h"
 #include "maintenance/fold_outputs.h"
+#include "maintenance/parallel_transfer.h"
 #include "maintenance/retention_policy.h"
 #include "maintenance/worker_process.h"
-#include "objects/data_bucket.h"
 #include "relations/id_columns.h"
 
 namespace varve {
@@ -34,30 +31,6 @@ constexpr auto kAfter = CommitView::Side::kAfter;
 constexpr absl::Duration kLongestStep = absl::Seconds(30);
 // In the deletion queue, far above the files of discarded branches.
 constexpr int64_t kFirstUndatedFileId = kFirstDiscardedFileId + (int64_t{1} << 61);
-
-absl::Status TransferInParallel(const std::string& data_path, size_t count,
-                                const std::function<void()>& on_progress,
-                                absl::FunctionRef<absl::Status(DataFolder*, size_t)> transfer) {
-  constexpr size_t kMostThreads = 16;
-  const absl::Time deadline = absl::Now() + kLongestStep;
-  std::atomic<size_t> next = 0;
-  const auto work = [&]() -> absl::Status {
-    VARVE_ASSIGN_OR_RETURN(const auto folder, DataFolder::Open(data_path, OpenDataBucket));
-    for (size_t i = next++; i < count; i = next++) {
-      if (absl::Now() > deadline) return absl::DeadlineExceededError("the storage is too slow");
-      on_progress();
-      VARVE_RETURN_IF_ERROR(transfer(folder.get(), i));
-    }
-    return absl::OkStatus();
-  };
-  std::vector<absl::Status> outcomes(std::min(count, kMostThreads));
-  std::vector<std::jthread> threads;
-  threads.reserve(outcomes.size());
-  for (absl::Status& outcome : outcomes) threads.emplace_back([&] { outcome = work(); });
-  threads.clear();
-  const auto failure = std::ranges::find_if_not(outcomes, &absl::Status::ok);
-  return failure == outcomes.end() ? absl::OkStatus() : *failure;
-}
 
 // Beside the client's.
 std::string PathOfCopy(const StoredFile& original, const proto::FoldOutput& output) {
@@ -70,8 +43,7 @@ DatedDeletes::~DatedDeletes() {
   if (uploaded_.empty()) return;
   const auto remove = [&](DataFolder* folder, size_t i) { return folder->Remove(uploaded_[i]); };
   // What stays is an orphan.
-  TransferInParallel(
-      directories_.data_path(), uploaded_.size(), [] {}, remove)
+  TransferInParallel(directories_.data_path(), uploaded_.size(), kLongestStep, remove)
       .IgnoreError();
 }
 
@@ -139,7 +111,8 @@ absl::StatusOr<proto::FoldResult> DatedDeletes::Rewrite(std::span<const Misdated
         DescribeDeletes({.delete_files = file.delete_files}, download_later, &deletes));
   }
   VARVE_RETURN_IF_ERROR(TransferInParallel(
-      directories_.data_path(), downloads.size(), keep_turn_, [&](DataFolder* folder, size_t i) {
+      directories_.data_path(), downloads.size(), kLongestStep, [&](DataFolder* folder, size_t i) {
+        keep_turn_();
         return folder->Download(downloads[i], scratch->PathOf(StrCat(i)));
       }));
   const absl::Time deadline = absl::Now() + kLongestStep;
@@ -167,7 +140,8 @@ absl::Status DatedDeletes::Upload(std::span<const Misdated> files, const JobFold
     uploaded_.push_back(PathOfCopy(files[output.input()].delete_files.front(), output));
   }
   return TransferInParallel(
-      directories_.data_path(), uploaded_.size(), keep_turn_, [&](DataFolder* folder, size_t i) {
+      directories_.data_path(), uploaded_.size(), kLongestStep, [&](DataFolder* folder, size_t i) {
+        keep_turn_();
         const proto::FoldOutput& output = result.outputs(static_cast<int>(i));
         return folder->Upload(scratch.PathOf(output.deletes().file()), uploaded_[i],
                               files[output.input()].delete_files.front().path);

@@ -357,6 +357,15 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .run = [](PipelineRun& run) { return SeparateRowIdRanges(run.rows); },
      .needs_guard = true},
     {.stage = Stage::kDerive,
+     .name = "nan-flags",
+     .origins = {kClient},
+     .run =
+         [](PipelineRun& run) {
+           return run.pending.correct_nan_flags ? run.pending.correct_nan_flags()
+                                                : absl::OkStatus();
+         },
+     .needs_guard = true},
+    {.stage = Stage::kDerive,
      .name = "statistics",
      .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary, kFold},
      .run = [](PipelineRun& run) { return CorrectStatistics(run.catalog, run.pending, run.rows); },

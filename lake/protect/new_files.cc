@@ -26,26 +26,6 @@
 namespace varve {
 namespace {
 
-std::string PathOfRow(std::string_view folder, const VisitedRow& row) {
-  return ResolvePath(folder, row.Text("path"), row.Value("path_is_relative") != Datum::Bool(false));
-}
-
-// After the commit, which may create the table and its schema.
-absl::StatusOr<std::string> FolderOfTable(const CommitView& commit, const std::string& data_path,
-                                          int64_t id) {
-  std::string folder;
-  const auto resolve = [&](const VisitedRow& table) {
-    return commit.ForEachRow(CommitView::Side::kAfter, kSchema, {table.Int("schema_id")},
-                             VersionSet::kLive, [&](const VisitedRow& schema) {
-                               folder = PathOfRow(PathOfRow(data_path, schema), table);
-                               return absl::OkStatus();
-                             });
-  };
-  VARVE_RETURN_IF_ERROR(
-      commit.ForEachRow(CommitView::Side::kAfter, kTable, {id}, VersionSet::kLive, resolve));
-  return folder;
-}
-
 // The files that the client adds below the data path, relative to it.
 absl::StatusOr<std::vector<std::string>> FindNewFiles(const CommitView& commit,
                                                       const std::string& data_path,
@@ -129,6 +109,25 @@ absl::Status ForEachFileOfNewTables(const CommitView& commit, RelationId files,
 }
 
 }  // namespace
+
+std::string PathOfRow(std::string_view folder, const VisitedRow& row) {
+  return ResolvePath(folder, row.Text("path"), row.Value("path_is_relative") != Datum::Bool(false));
+}
+
+absl::StatusOr<std::string> FolderOfTable(const CommitView& commit, const std::string& data_path,
+                                          int64_t id) {
+  std::string folder;
+  const auto resolve = [&](const VisitedRow& table) {
+    return commit.ForEachRow(CommitView::Side::kAfter, kSchema, {table.Int("schema_id")},
+                             VersionSet::kLive, [&](const VisitedRow& schema) {
+                               folder = PathOfRow(PathOfRow(data_path, schema), table);
+                               return absl::OkStatus();
+                             });
+  };
+  VARVE_RETURN_IF_ERROR(
+      commit.ForEachRow(CommitView::Side::kAfter, kTable, {id}, VersionSet::kLive, resolve));
+  return folder;
+}
 
 absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
                                                 std::span<const std::string> former) {

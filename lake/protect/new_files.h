@@ -4,9 +4,11 @@
 // Thread-safety: free functions; they only read the transaction.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "catalog/commit_view.h"
@@ -26,6 +28,12 @@ inline bool IsBorrowedFile(const VisitedRow& row) {
   return (IsAddedFile(row) || row.Value("path_is_relative") == Datum::Bool(false)) &&
          IsClientFile(row.Text("path"));
 }
+
+// Of a schema, table or file, given the folder of its parent.
+std::string PathOfRow(std::string_view folder, const VisitedRow& row);
+// After the commit, which may create the table and its schema.
+absl::StatusOr<std::string> FolderOfTable(const CommitView& commit, const std::string& data_path,
+                                          int64_t id);
 
 // FailedPrecondition: a new file of the transaction lies only in a former data path. Returns true
 // once it has found one that lies in none: then the client need not be checked again.

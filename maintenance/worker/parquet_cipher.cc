@@ -39,6 +39,55 @@ absl::StatusOr<std::string> SecureRandomBytes(int count) {
   return absl::UnavailableError("the system gives no random bytes");
 }
 
+// Transforms `text` in place, and sets or checks `tag`.
+bool RunCipher(std::string key, bool encrypts, std::string* nonce, std::string* text,
+               std::string* tag) {
+  assert(nonce->size() == kNonceBytes && tag->size() == kTagBytes && text->size() <= INT_MAX);
+  const EVP_CIPHER* const cipher =
+      EVP_get_cipherbyname(StrCat("aes-", key.size() * CHAR_BIT, "-gcm").c_str());
+  const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> owned(EVP_CIPHER_CTX_new(),
+                                                                              EVP_CIPHER_CTX_free);
+  EVP_CIPHER_CTX* const context = owned.get();
+  const auto pass_tag = [&](int request) {
+    return EVP_CIPHER_CTX_ctrl(context, request, kTagBytes, tag->data()) == 1;
+  };
+  int size = static_cast<int>(text->size());
+  return cipher != nullptr && context != nullptr &&
+         EVP_CipherInit_ex(context, cipher, nullptr, BytesOf(&key), BytesOf(nonce),
+                           encrypts ? 1 : 0) == 1 &&
+         EVP_CipherUpdate(context, BytesOf(text), &size, BytesOf(text), size) == 1 &&
+         (encrypts || pass_tag(EVP_CTRL_GCM_SET_TAG)) &&
+         EVP_CipherFinal_ex(context, BytesOf(text), &size) == 1 &&
+         (!encrypts || pass_tag(EVP_CTRL_GCM_GET_TAG));
+}
+
+absl::StatusOr<std::string> DecryptModule(const std::string& key, std::string_view* bytes) {
+  uint32_t size = 0;
+  if (!GetLittleEndian(bytes, &size) || size < kNonceBytes + kTagBytes || size > bytes->size()) {
+    return parquet::Corrupt("encryption");
+  }
+  std::string nonce(bytes->substr(0, kNonceBytes));
+  std::string text(bytes->substr(kNonceBytes, size - kNonceBytes - kTagBytes));
+  std::string tag(bytes->substr(size - kTagBytes, kTagBytes));
+  bytes->remove_prefix(size);
+  if (RunCipher(key, /*encrypts=*/false, &nonce, &text, &tag)) return text;
+  return absl::FailedPreconditionError("its encryption key is wrong, or it is corrupt");
+}
+
+absl::StatusOr<std::string> DecryptFooterModule(const std::string& key, std::string_view footer) {
+  if (!footer.starts_with(kCryptoMetadata)) {
+    return absl::FailedPreconditionError("it is not encrypted as DuckDB does it");
+  }
+  footer.remove_prefix(kCryptoMetadata.size());
+  return DecryptModule(key, &footer);
+}
+
+absl::StatusOr<std::string> DecodeKey(const std::string& base64) {
+  std::string key;
+  if (absl::Base64Unescape(base64, &key)) return key;
+  return absl::FailedPreconditionError("its encryption key is not in Base64");
+}
+
 class ParquetTranscoder {
  public:
   ParquetTranscoder(const std::string& from, const std::string& to, std::string key, bool encrypts)
@@ -92,45 +141,7 @@ class ParquetTranscoder {
     const int64_t size = LoadLittleEndian<uint32_t>(trailer.data());
     VARVE_ASSIGN_OR_RETURN(std::string footer, ReadRange(end - size, size));
     if (encrypts_) return footer;
-    if (!footer.starts_with(kCryptoMetadata)) {
-      return absl::FailedPreconditionError("it is not encrypted as DuckDB does it");
-    }
-    std::string_view module = std::string_view(footer).substr(kCryptoMetadata.size());
-    return DecryptModule(&module);
-  }
-
-  // Transforms `text` in place, and sets or checks `tag`.
-  bool RunCipher(std::string* nonce, std::string* text, std::string* tag) {
-    assert(nonce->size() == kNonceBytes && tag->size() == kTagBytes && text->size() <= INT_MAX);
-    const EVP_CIPHER* const cipher =
-        EVP_get_cipherbyname(StrCat("aes-", key_.size() * CHAR_BIT, "-gcm").c_str());
-    const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> owned(
-        EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
-    EVP_CIPHER_CTX* const context = owned.get();
-    const auto pass_tag = [&](int request) {
-      return EVP_CIPHER_CTX_ctrl(context, request, kTagBytes, tag->data()) == 1;
-    };
-    int size = static_cast<int>(text->size());
-    return cipher != nullptr && context != nullptr &&
-           EVP_CipherInit_ex(context, cipher, nullptr, BytesOf(&key_), BytesOf(nonce),
-                             encrypts_ ? 1 : 0) == 1 &&
-           EVP_CipherUpdate(context, BytesOf(text), &size, BytesOf(text), size) == 1 &&
-           (encrypts_ || pass_tag(EVP_CTRL_GCM_SET_TAG)) &&
-           EVP_CipherFinal_ex(context, BytesOf(text), &size) == 1 &&
-           (!encrypts_ || pass_tag(EVP_CTRL_GCM_GET_TAG));
-  }
-
-  absl::StatusOr<std::string> DecryptModule(std::string_view* bytes) {
-    uint32_t size = 0;
-    if (!GetLittleEndian(bytes, &size) || size < kNonceBytes + kTagBytes || size > bytes->size()) {
-      return parquet::Corrupt("encryption");
-    }
-    std::string nonce(bytes->substr(0, kNonceBytes));
-    std::string text(bytes->substr(kNonceBytes, size - kNonceBytes - kTagBytes));
-    std::string tag(bytes->substr(size - kTagBytes, kTagBytes));
-    bytes->remove_prefix(size);
-    if (RunCipher(&nonce, &text, &tag)) return text;
-    return absl::FailedPreconditionError("its encryption key is wrong, or it is corrupt");
+    return DecryptFooterModule(key_, footer);
   }
 
   void Write(std::string_view bytes) {
@@ -149,7 +160,8 @@ class ParquetTranscoder {
     if (encrypts_) {
       VARVE_ASSIGN_OR_RETURN(std::string nonce, SecureRandomBytes(kNonceBytes));
       tag.resize(kTagBytes);
-      if (!RunCipher(&nonce, &text, &tag)) return absl::InternalError("OpenSSL has no AES-GCM");
+      if (!RunCipher(key_, /*encrypts=*/true, &nonce, &text, &tag))
+        return absl::InternalError("OpenSSL has no AES-GCM");
       WriteSize(kNonceBytes + std::ssize(text) + kTagBytes);
       Write(nonce);
     }
@@ -161,8 +173,8 @@ class ParquetTranscoder {
   // Returns the plain header and contents of the first page.
   absl::StatusOr<std::pair<std::string, std::string>> TakePage(std::string_view* pages) {
     if (!encrypts_) {
-      VARVE_ASSIGN_OR_RETURN(std::string header, DecryptModule(pages));
-      VARVE_ASSIGN_OR_RETURN(std::string contents, DecryptModule(pages));
+      VARVE_ASSIGN_OR_RETURN(std::string header, DecryptModule(key_, pages));
+      VARVE_ASSIGN_OR_RETURN(std::string contents, DecryptModule(key_, pages));
       return std::pair(std::move(header), std::move(contents));
     }
     std::string_view rest = *pages;
@@ -204,7 +216,7 @@ class ParquetTranscoder {
   const int64_t in_bytes_;
   std::ofstream out_;
   int64_t out_bytes_ = 0;
-  std::string key_;
+  const std::string key_;
   const bool encrypts_;
 };
 
@@ -224,16 +236,18 @@ absl::Status DecryptParquet(const std::string& file, const std::string& key) {
   std::string magic(kEncryptedMagic.size(), '\0');
   std::ifstream(file, std::ios::binary).read(magic.data(), std::ssize(magic));
   if (magic != kEncryptedMagic) return absl::OkStatus();
-  std::string secret;
-  if (!absl::Base64Unescape(key, &secret)) {
-    return absl::FailedPreconditionError("its encryption key is not in Base64");
-  }
+  VARVE_ASSIGN_OR_RETURN(std::string secret, DecodeKey(key));
   const std::string plain = file + ".plain";
   VARVE_RETURN_IF_ERROR(
       ParquetTranscoder(file, plain, std::move(secret), /*encrypts=*/false).Run().status());
   return std::rename(plain.c_str(), file.c_str()) == 0
              ? absl::OkStatus()
              : absl::ErrnoToStatus(errno, "the worker cannot replace a file");
+}
+
+absl::StatusOr<std::string> DecryptFooter(std::string_view footer, const std::string& key) {
+  VARVE_ASSIGN_OR_RETURN(const std::string secret, DecodeKey(key));
+  return DecryptFooterModule(secret, footer);
 }
 
 }  // namespace varve

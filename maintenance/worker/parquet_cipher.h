@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 
@@ -27,5 +28,7 @@ absl::StatusOr<EncryptedParquet> EncryptParquet(const std::string& from, const s
 // Replaces the file. Nothing happens if the key is empty or the file is not encrypted.
 // FailedPrecondition: the key is wrong, or the file is corrupt.
 absl::Status DecryptParquet(const std::string& file, const std::string& key);
+// The same for the footer_bytes before a file's trailer.
+absl::StatusOr<std::string> DecryptFooter(std::string_view footer, const std::string& key);
 
 }  // namespace varve

@@ -68,7 +68,9 @@ absl::StatusOr<Leaf> LeafOf(ThriftValue* element, std::span<const int64_t> path)
   constexpr int64_t kMostDigits = 38;
   const int64_t storage = element->Integer(kPhysicalType).value_or(-1);
   if (storage < 0 || storage >= std::ssize(kStorageWidths)) return Corrupt("schema");
-  Leaf leaf{.storage = static_cast<Storage>(storage), .width = kStorageWidths[storage]};
+  Leaf leaf{.field_id = element->Integer(kFieldId).value_or(-1),
+            .storage = static_cast<Storage>(storage),
+            .width = kStorageWidths[storage]};
   if (leaf.storage == Storage::kFixed) {
     const int64_t width = element->Integer(kTypeLength).value_or(0);
     if (width <= 0 || width > INT32_MAX) return Corrupt("schema");
@@ -138,7 +140,33 @@ absl::StatusOr<ThriftValue> ParseFooter(std::string_view bytes) {
   return *std::move(footer);
 }
 
+bool IsBounded(ThriftValue* chunk) {
+  ThriftValue* const metadata = chunk->Struct(kChunkMetadata);
+  ThriftValue* const stated = metadata == nullptr ? nullptr : metadata->Struct(kChunkStatistics);
+  if (stated == nullptr) return false;
+  const std::optional<int64_t> nulls = stated->Integer(kNullCount);
+  return (stated->Binary(kMin).has_value() && stated->Binary(kMax).has_value()) ||
+         (nulls.has_value() && nulls == metadata->Integer(kChunkEntries));
+}
+
 }  // namespace
+
+absl::StatusOr<std::set<int64_t>> FindBoundedFields(std::string_view footer_bytes) {
+  VARVE_ASSIGN_OR_RETURN(ThriftValue footer, ParseFooter(footer_bytes));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<Leaf> leaves, LeavesOf(&footer));
+  std::set<int64_t> fields;
+  for (const Leaf& leaf : leaves) {
+    if (leaf.field_id >= 0) fields.insert(leaf.field_id);
+  }
+  for (ThriftValue& group : footer.List(kRowGroups)) {
+    const std::span<ThriftValue> chunks = group.List(kChunks);
+    if (chunks.size() != leaves.size()) return Corrupt("footer");
+    for (size_t i = 0; i < leaves.size(); ++i) {
+      if (!IsBounded(&chunks[i])) fields.erase(leaves[i].field_id);
+    }
+  }
+  return fields;
+}
 
 absl::StatusOr<std::string> File::Read(int64_t offset, int64_t size) {
   if (offset < 0 || size < 0 || offset > size_) return Corrupt("footer");

@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <fstream>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -15,6 +17,7 @@
 namespace varve::parquet {
 
 struct Leaf {
+  int64_t field_id = -1;  // -1: none
   Storage storage = Storage::kBytes;
   size_t width = 0;  // of a value in bytes; 0: it varies
   // The type of DuckDB that holds its values exactly, and that DuckDB writes as the same logical
@@ -37,6 +40,9 @@ struct RowGroup {
   int64_t rows = 0;
   std::vector<Chunk> chunks;  // one for each leaf
 };
+
+// The ids of the leaves that have bounds in each row group in which they have values.
+absl::StatusOr<std::set<int64_t>> FindBoundedFields(std::string_view footer_bytes);
 
 class File {
  public:

@@ -34,6 +34,7 @@ enum SchemaField : uint8_t {
   kConvertedType = 6,
   kScale = 7,
   kPrecision = 8,
+  kFieldId = 9,
   kLogicalType = 10,
 };
 enum RepetitionType : uint8_t { kRequired, kOptional, kRepeated };
@@ -49,7 +50,7 @@ enum ChunkMetadataField : uint8_t {
   kBloomFilterOffset = 14,
   kBloomFilterBytes = 15,
 };
-enum StatisticsField : uint8_t { kOldMax = 1, kOldMin = 2, kMax = 5, kMin = 6 };
+enum StatisticsField : uint8_t { kOldMax = 1, kOldMin = 2, kNullCount = 3, kMax = 5, kMin = 6 };
 enum PageField : uint8_t {
   kPlainPageBytes = 2,
   kPageBytes = 3,  // DuckDB does not count what encryption adds

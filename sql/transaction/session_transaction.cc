@@ -14,6 +14,7 @@
 #include "lake/guard/flush_rules.h"
 #include "lake/lost_ids.h"
 #include "maintenance/dated_deletes.h"
+#include "maintenance/nan_flags.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/system_tables.h"
 #include "sql/tables/varve/varve_tables.h"
@@ -418,6 +419,11 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDel
     pending.date_deletes = [lake, dated] { return dated->Replace(&lake->rows); };
     pending.claims_data_path = true;
   }
+  pending.correct_nan_flags = [this, lake] {
+    return CorrectNanFlags({.reads_buckets = !options_.worker_program.empty(),
+                            .keep_turn = [lake] { RenewTurnToCommit(*lake); }},
+                           &lake->rows);
+  };
   pending.retired_ids = database_->retired_ids();
   if (is_restoring_) {
     VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));

@@ -1,0 +1,27 @@
+// DuckDB 1.5 reports contains_nan for the last row group of a file only. It then skips the file's
+// NaNs in a filter, or takes them for numbers within the table's bounds and deletes them.
+//
+// The footer tells the truth, because DuckDB gives a row group with NaNs no bounds. It is read for
+// each new file that may have several row groups and claims to have no NaNs. Where it cannot be
+// read, the flag becomes true, which only costs the pruning by the upper bound.
+//
+// Thread-safety: as the transaction.
+#pragma once
+
+#include <functional>
+
+#include "absl/status/status.h"
+#include "catalog/row_transaction.h"
+
+namespace varve {
+
+struct NanFlagOptions {
+  bool reads_buckets = false;  // the server is known to have credentials
+  // Called several times a second while footers are read, from any thread.
+  std::function<void()> keep_turn;
+};
+
+// Corrects the files only. Requires: the owner of statistics runs afterwards.
+absl::Status CorrectNanFlags(const NanFlagOptions& options, RowTransaction* rows);
+
+}  // namespace varve
