@@ -16,7 +16,7 @@
 #include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
-#include "lake/files/owner_record.h"
+#include "lake/inspect/listing.h"
 #include "lake/protect/new_files.h"
 #include "lake/statistics/statistics_rows.h"
 #include "maintenance/parallel_transfer.h"
@@ -40,41 +40,33 @@ struct SuspectFile {
   std::string encryption_key;
   int64_t bytes = 0;
   int64_t footer_bytes = 0;
+  bool is_large = false;  // by the catalog, it may have several row groups
+  bool was_read = false;
   Claims unconfirmed;
 };
 
 // A thread of DuckDB that has half a row group left writes it as a row group of its own.
 absl::StatusOr<int64_t> MostRowsOfSingleRowGroup(const CommitView& commit) {
   int64_t group_rows = kDefaultRowGroupRows;
-  VARVE_RETURN_IF_ERROR(commit.ForEachRow(
-      CommitView::Side::kAfter, kMetadata, {}, VersionSet::kLive, [&](const VisitedRow& option) {
-        if (option.Text("key") == "parquet_row_group_size") {
-          group_rows = std::min(group_rows, ParseNumber<int64_t>(option.Text("value")).value_or(0));
-        } else if (option.Text("key") == "parquet_row_group_size_bytes") {
-          group_rows = 0;
-        }
-        return absl::OkStatus();
-      }));
-  return std::max<int64_t>(group_rows / 2, 1);
+  const auto lower = [&](const VisitedRow& option) {
+    if (option.Text("key") == "parquet_row_group_size") {
+      group_rows = std::min(group_rows, ParseNumber<int64_t>(option.Text("value")).value_or(0));
+    } else if (option.Text("key") == "parquet_row_group_size_bytes") {
+      group_rows = 0;
+    }
+    return absl::OkStatus();
+  };
+  for (const auto side : {CommitView::Side::kBefore, CommitView::Side::kAfter}) {
+    VARVE_RETURN_IF_ERROR(commit.ForEachRow(side, kMetadata, {}, VersionSet::kLive, lower));
+  }
+  return group_rows / 2;
 }
 
-// Of the new files that may have several row groups, by id.
-absl::StatusOr<std::map<int64_t, Claims>> FindDoubtfulClaims(const CommitView& commit) {
-  VARVE_ASSIGN_OR_RETURN(const int64_t most_rows, MostRowsOfSingleRowGroup(commit));
-  const auto may_have_several_groups = [&](const VisitedRow& file) {
-    const int64_t groups = file.Int("row_group_count");
-    return groups < 0 ? file.Int("record_count") > most_rows : groups > 1;
-  };
-  std::set<int64_t> files;
-  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
-    if (may_have_several_groups(file) && !IsAddedFile(file)) files.insert(file.Key(1));
-    return absl::OkStatus();
-  }));
+// By file.
+absl::StatusOr<std::map<int64_t, Claims>> FindClaims(const CommitView& commit) {
   std::map<int64_t, Claims> claims;
-  if (files.empty()) return claims;
   VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kFileColumnStats, [&](const VisitedRow& statistics) {
-    if (files.contains(statistics.Key(2)) &&
-        statistics.Value(file_stats::kContainsNan) == Datum::Bool(false)) {
+    if (statistics.Value(file_stats::kContainsNan) == Datum::Bool(false)) {
       claims[statistics.Key(2)].emplace(statistics.Key(1), statistics.version().handle);
     }
     return absl::OkStatus();
@@ -82,14 +74,24 @@ absl::StatusOr<std::map<int64_t, Claims>> FindDoubtfulClaims(const CommitView& c
   return claims;
 }
 
-absl::StatusOr<std::vector<SuspectFile>> DescribeFiles(const CommitView& commit,
-                                                       const std::string& data_path,
-                                                       std::map<int64_t, Claims> claims) {
+// The large ones first, since time may run out.
+absl::StatusOr<std::vector<SuspectFile>> FindSuspects(const CommitView& commit,
+                                                      const std::string& data_path,
+                                                      std::map<int64_t, Claims> claims) {
+  VARVE_ASSIGN_OR_RETURN(const int64_t most_rows, MostRowsOfSingleRowGroup(commit));
+  // A request to a bucket would take longer than a small commit.
+  const bool checks_small_files = !SplitObjectPath(data_path).has_value();
   std::vector<SuspectFile> files;
   std::map<int64_t, std::string> folders;  // by table
-  const auto describe = [&](const VisitedRow& file) -> absl::Status {
+  const auto add = [&](const VisitedRow& file) -> absl::Status {
     auto of_file = claims.extract(file.Key(1));
-    if (of_file.empty()) return absl::OkStatus();
+    const int64_t rows = file.Int("record_count");
+    const int64_t groups = file.Int("row_group_count");
+    const bool is_large = groups > 1 || rows > most_rows;
+    if (of_file.empty() || IsAddedFile(file) || rows <= 1 || groups == 1 ||
+        !(is_large || checks_small_files)) {
+      return absl::OkStatus();
+    }
     const int64_t table = file.Key(0);
     if (!folders.contains(table)) {
       VARVE_ASSIGN_OR_RETURN(folders[table], FolderOfTable(commit, data_path, table));
@@ -98,10 +100,13 @@ absl::StatusOr<std::vector<SuspectFile>> DescribeFiles(const CommitView& commit,
                      .encryption_key = std::string(file.Text("encryption_key")),
                      .bytes = file.Int("file_size_bytes"),
                      .footer_bytes = file.Int("footer_size"),
+                     .is_large = is_large,
                      .unconfirmed = std::move(of_file.mapped())});
     return absl::OkStatus();
   };
-  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kDataFile, describe));
+  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kDataFile, add));
+  std::stable_partition(files.begin(), files.end(),
+                        [](const SuspectFile& file) { return file.is_large; });
   return files;
 }
 
@@ -122,7 +127,7 @@ class FooterCheck {
  public:
   explicit FooterCheck(const NanFlagOptions* options) : options_(*options) {}
 
-  // Returns why some footers were not read.
+  // Returns why the footer of a large file was not read.
   absl::Status Run(const std::string& data_path, std::vector<SuspectFile>* files) {
     if (!options_.reads_buckets && SplitObjectPath(data_path).has_value()) {
       return absl::FailedPreconditionError(
@@ -147,13 +152,15 @@ class FooterCheck {
     options_.keep_turn();
     RunCancellably(is_late, [&] { footer = ReadFooter(folder, *file); });
     const MutexLock lock(&mutex_);  // also bounds the memory of parsed footers
-    const absl::StatusOr<std::set<int64_t>> bounded =
-        footer.ok() ? parquet::FindBoundedFields(*footer) : footer.status();
-    if (bounded.ok()) {
-      for (const int64_t column : *bounded) file->unconfirmed.erase(column);
-    } else {
-      failure_.Update(absl::Status(bounded.status().code(),
-                                   StrCat(file->path, ": ", MessageOf(bounded.status()))));
+    const absl::StatusOr<std::set<int64_t>> unbounded =
+        footer.ok() ? parquet::FindUnboundedFields(*footer) : footer.status();
+    if (unbounded.ok()) {
+      file->was_read = true;
+      std::erase_if(file->unconfirmed,
+                    [&](const auto& claim) { return !unbounded->contains(claim.first); });
+    } else if (file->is_large) {
+      failure_.Update(absl::Status(unbounded.status().code(),
+                                   StrCat(file->path, ": ", MessageOf(unbounded.status()))));
     }
   }
 
@@ -177,18 +184,22 @@ absl::Status CorrectNanFlags(const NanFlagOptions& options, RowTransaction* rows
   assert(options.keep_turn != nullptr);
   const CommitView commit(rows);
   if (!commit.Changes(kFileColumnStats) || !commit.adds_one_snapshot()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(auto claims, FindDoubtfulClaims(commit));
+  VARVE_ASSIGN_OR_RETURN(auto claims, FindClaims(commit));
   if (claims.empty()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(rows->base()));
-  VARVE_ASSIGN_OR_RETURN(auto files, DescribeFiles(commit, data_path, std::move(claims)));
-  if (const absl::Status read = FooterCheck(&options).Run(data_path, &files); !read.ok()) {
-    LogWarning(StrCat(
-        "new files in ", data_path,
-        " get contains_nan = true, because their footers cannot be checked: ", MessageOf(read)));
-  }
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPath(rows->base()));
+  VARVE_ASSIGN_OR_RETURN(auto files, FindSuspects(commit, data_path, std::move(claims)));
+  const absl::Status read = FooterCheck(&options).Run(data_path, &files);
+  int64_t unread = 0;
   for (const SuspectFile& file : files) {
-    for (const auto& [column, name] : file.unconfirmed)
+    if (!file.was_read && !file.is_large) continue;
+    if (!file.was_read) ++unread;
+    for (const auto& [column, name] : file.unconfirmed) {
       VARVE_RETURN_IF_ERROR(AllowNans(name, rows));
+    }
+  }
+  if (unread > 0) {
+    LogWarning(StrCat("new files in ", data_path, " get contains_nan = true, because ", unread,
+                      " of their footers cannot be read: ", MessageOf(read)));
   }
   return absl::OkStatus();
 }

@@ -2,8 +2,8 @@
 // NaNs in a filter, or takes them for numbers within the table's bounds and deletes them.
 //
 // The footer tells the truth, because DuckDB gives a row group with NaNs no bounds. It is read for
-// each new file that may have several row groups and claims to have no NaNs. Where it cannot be
-// read, the flag becomes true, which only costs the pruning by the upper bound.
+// the new files that claim to have no NaNs (docs/decisions/0037-statistics.md). A large file whose
+// footer cannot be read gets the flag too, which only costs the pruning by the upper bound.
 //
 // Thread-safety: as the transaction.
 #pragma once

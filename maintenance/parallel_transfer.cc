@@ -29,7 +29,10 @@ absl::Status TransferInParallel(const std::string& data_path, size_t count, absl
   std::vector<absl::Status> outcomes(std::min(count, kMostThreads));
   std::vector<std::jthread> threads;
   threads.reserve(outcomes.size());
-  for (absl::Status& outcome : outcomes) threads.emplace_back([&] { outcome = work(); });
+  for (size_t i = 1; i < outcomes.size(); ++i) {
+    threads.emplace_back([&, i] { outcomes[i] = work(); });
+  }
+  if (!outcomes.empty()) outcomes.front() = work();
   threads.clear();
   const auto failure = std::ranges::find_if_not(outcomes, &absl::Status::ok);
   return failure == outcomes.end() ? absl::OkStatus() : *failure;

@@ -151,18 +151,16 @@ bool IsBounded(ThriftValue* chunk) {
 
 }  // namespace
 
-absl::StatusOr<std::set<int64_t>> FindBoundedFields(std::string_view footer_bytes) {
+absl::StatusOr<std::set<int64_t>> FindUnboundedFields(std::string_view footer_bytes) {
   VARVE_ASSIGN_OR_RETURN(ThriftValue footer, ParseFooter(footer_bytes));
   VARVE_ASSIGN_OR_RETURN(const std::vector<Leaf> leaves, LeavesOf(&footer));
   std::set<int64_t> fields;
-  for (const Leaf& leaf : leaves) {
-    if (leaf.field_id >= 0) fields.insert(leaf.field_id);
-  }
-  for (ThriftValue& group : footer.List(kRowGroups)) {
-    const std::span<ThriftValue> chunks = group.List(kChunks);
+  const std::span<ThriftValue> groups = footer.List(kRowGroups);
+  for (size_t group = 0; group + 1 < groups.size(); ++group) {
+    const std::span<ThriftValue> chunks = groups[group].List(kChunks);
     if (chunks.size() != leaves.size()) return Corrupt("footer");
     for (size_t i = 0; i < leaves.size(); ++i) {
-      if (!IsBounded(&chunks[i])) fields.erase(leaves[i].field_id);
+      if (!IsBounded(&chunks[i])) fields.insert(leaves[i].field_id);
     }
   }
   return fields;

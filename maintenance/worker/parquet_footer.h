@@ -41,8 +41,8 @@ struct RowGroup {
   std::vector<Chunk> chunks;  // one for each leaf
 };
 
-// The ids of the leaves that have bounds in each row group in which they have values.
-absl::StatusOr<std::set<int64_t>> FindBoundedFields(std::string_view footer_bytes);
+// The field ids of the leaves that have values but no bounds in a row group before the last.
+absl::StatusOr<std::set<int64_t>> FindUnboundedFields(std::string_view footer_bytes);
 
 class File {
  public:

@@ -221,6 +221,9 @@ class ColumnsTest(FoldCase):
                       "CREATE TABLE t AS SELECT if(range < 7, 'nan'::DOUBLE, 1) AS x FROM range(20);"
                       "INSERT INTO t FROM range(5000); CALL ducklake_merge_adjacent_files('lake')")
         nans = "SELECT count(*) FROM t WHERE x = 'nan'"
+        self.assertEqual(self.duck.sql(nans), [(7,)])
+        self.query("UPDATE ducklake_file_column_stats SET contains_nan = false")  # as another catalog stores it
+        self.duck = self.server.attach()
         self.assertEqual(self.duck.sql(nans), [(0,)])
         self.assertIn("contains_nan", self.server.varve("heal"))
         self.assertEqual(self.duck.sql(nans), [(7,)])

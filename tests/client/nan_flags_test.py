@@ -72,6 +72,13 @@ class FooterTest(LakeTest):
                 self.assertEqual(self.flagged(), {"x"})
                 self.assert_finds_the_nan()
 
+    def test_an_option_that_the_catalog_never_got(self):
+        self.start()
+        self.duck.sql("BEGIN; CALL lake.set_option('parquet_row_group_size', 2048); ROLLBACK;"
+                      f"CREATE TABLE t AS {rows(5000)}")
+        self.assertEqual(self.flagged(), {"x"})
+        self.assert_finds_the_nan()
+
     def test_a_bucket(self):
         self.start(server=BucketServer("--write-delete-files"))
         self.duck.sql(f"CREATE TABLE t AS {rows()}")
