@@ -25,7 +25,7 @@ proto::FileName NameOfDeleteFile(const RelationSchema& relation, const Row& row)
 
 Row EarlierRow(const RelationSchema& relation, Row row, const FoldCommit& fold) {
   const proto::FoldOutput& output = fold.result.outputs(0);
-  const WrittenFile file = DeleteFileOf(output, fold.PathOf(output, output.delete_name()));
+  const WrittenFile file = DeleteFileOf(output, fold.DeletePathOf(output));
   for (const NamedValue& value :
        std::initializer_list<NamedValue>{{"path", Datum::Bytes(file.path.path)},
                                          {"path_is_relative", Datum::Bool(file.path.is_relative)},

@@ -39,11 +39,12 @@ absl::Status OutputsAreTaken() {
 }
 
 // Those of all files that the result may get.
-std::set<std::string> OutputPaths(const proto::FoldResult& result, const std::string& directory) {
+std::set<std::string> OutputPaths(const proto::FoldResult& result,
+                                  const OutputDirectories& directories) {
   std::set<std::string> paths;
   for (const proto::FoldOutput& output : result.outputs()) {
-    if (output.has_data_name()) paths.insert(directory + output.folder() + output.data_name());
-    paths.insert(directory + output.folder() + output.delete_name());
+    if (output.has_data_name()) paths.insert(directories.DataPathOf(output));
+    paths.insert(directories.DeletePathOf(output));
   }
   return paths;
 }
@@ -117,7 +118,7 @@ FoldCommit FoldJob::CommitOf(const FoldInputs& inputs) const {
           .plan = plan_,
           .inputs = inputs,
           .result = result_,
-          .directory = directory_};
+          .outputs = outputs_};
 }
 
 absl::StatusOr<std::string> FoldJob::Download(const std::string& path) {
@@ -188,13 +189,15 @@ absl::Status FoldJob::Prepare(proto::FoldJob* job) {
   VARVE_RETURN_IF_ERROR(CheckSpace());
   VARVE_RETURN_IF_ERROR(DescribeTable(job));
   VARVE_ASSIGN_OR_RETURN(plan_.leaves_partition, LacksPartitionColumn(*job));
-  directory_ = directories_.directories().at(plan_.table);
+  outputs_.of_data = outputs_.of_deletes = directories_.directories().at(plan_.table);
   if (const std::string sibling = Sibling(); !sibling.empty() && !plan_.only_deletes) {
-    directory_ = sibling.substr(0, sibling.rfind('/') + 1);
+    outputs_.of_data = sibling.substr(0, sibling.rfind('/') + 1);
+    // The table's directory may then not exist.
+    if (!sibling.starts_with(outputs_.of_deletes)) outputs_.of_deletes = outputs_.of_data;
   }
   job->set_folder(scratch_->path());
   job->set_encrypts(plan_.policy.is_encrypted);
-  job->set_directory(directory_);
+  job->set_directory(outputs_.of_data);
   job->set_only_deletes(plan_.only_deletes);
   job->set_rewrites_all(plan_.erases);
   if (plan_.cut.has_value()) job->set_cut(static_cast<int64_t>(*plan_.cut));
@@ -291,7 +294,7 @@ absl::Status FoldJob::KeepTakenInputs() {
 
 // `view_` is older than this commit, so clean-ups leave the files alone while the job lives.
 absl::Status FoldJob::ScheduleOutputs() {
-  const std::set<std::string> outputs = OutputPaths(result_, directory_);
+  const std::set<std::string> outputs = OutputPaths(result_, outputs_);
   std::vector<ScheduledPath> paths;
   for (const std::string& path : outputs) {
     paths.push_back(directories_.ToScheduled(path));
@@ -309,19 +312,17 @@ absl::Status FoldJob::ScheduleOutputs() {
   return MainOf(catalog_).listener<OrphanSearches>().WaitForEarlier(is_cancelled_);
 }
 
-absl::Status FoldJob::Upload(const proto::FoldOutput& output, const proto::FoldFile& file,
-                             const std::string& name) {
+absl::Status FoldJob::Upload(const proto::FoldFile& file, const std::string& path) {
   if (!file.has_file()) return absl::OkStatus();
   ++uploaded_files_;
   uploaded_bytes_ += file.bytes();
-  return folder_->Upload(scratch_->PathOf(file.file()), directory_ + output.folder() + name,
-                         Sibling());
+  return folder_->Upload(scratch_->PathOf(file.file()), path, Sibling());
 }
 
 absl::Status FoldJob::UploadOutputs() {
   for (const proto::FoldOutput& output : result_.outputs()) {
-    VARVE_RETURN_IF_ERROR(Upload(output, output.data(), output.data_name()));
-    VARVE_RETURN_IF_ERROR(Upload(output, output.deletes(), output.delete_name()));
+    VARVE_RETURN_IF_ERROR(Upload(output.data(), outputs_.DataPathOf(output)));
+    VARVE_RETURN_IF_ERROR(Upload(output.deletes(), outputs_.DeletePathOf(output)));
   }
   return absl::OkStatus();
 }

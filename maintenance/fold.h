@@ -76,8 +76,7 @@ class FoldJob {
   std::string SetAside(int32_t input, std::string_view why);
   absl::Status KeepTakenInputs();
   absl::Status ScheduleOutputs();
-  absl::Status Upload(const proto::FoldOutput& output, const proto::FoldFile& file,
-                      const std::string& name);
+  absl::Status Upload(const proto::FoldFile& file, const std::string& path);
   absl::Status UploadOutputs();
   absl::Status DiscardOutputs();
   absl::Status UnscheduleOutputs(RowTransaction* rows) const;
@@ -98,9 +97,9 @@ class FoldJob {
   FoldSlot slot_;
   std::unique_ptr<JobFolder> scratch_;
   std::unique_ptr<WorkerProcess> worker_;
-  std::string directory_;  // of the outputs
-  FoldInputs first_;       // as in `view_`
-  FoldInputs carried_;     // with the deletes that the outputs have
+  OutputDirectories outputs_;
+  FoldInputs first_;    // as in `view_`
+  FoldInputs carried_;  // with the deletes that the outputs have
   proto::FoldResult result_;
   FoldPlan deferred_;
   std::vector<QueuedFile> scheduled_;  // the outputs

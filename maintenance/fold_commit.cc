@@ -118,7 +118,7 @@ class FoldStaging {
   }
 
   absl::Status AddDataFile(int64_t id, const proto::FoldOutput& output) {
-    WrittenFile file = DataFileOf(output, fold_.PathOf(output, output.data_name()), columns_);
+    WrittenFile file = DataFileOf(output, fold_.DataPathOf(output), columns_);
     file.partition = PartitionOf(output);
     return InsertDataFile(fold_.plan.table, id, file, &rows_);
   }
@@ -142,8 +142,7 @@ class FoldStaging {
 
   absl::Status AddDeleteFile(int64_t data_file, const proto::FoldOutput& output) {
     return InsertDeleteFile(fold_.plan.table, next_file_++, data_file,
-                            DeleteFileOf(output, fold_.PathOf(output, output.delete_name())),
-                            &rows_);
+                            DeleteFileOf(output, fold_.DeletePathOf(output)), &rows_);
   }
 
   const FoldCommit& fold_;
@@ -155,10 +154,6 @@ class FoldStaging {
 };
 
 }  // namespace
-
-ScheduledPath FoldCommit::PathOf(const proto::FoldOutput& output, const std::string& name) const {
-  return directories.ToStored(plan.table, directory + output.folder() + name);
-}
 
 absl::Status CommitFold(const Catalog& catalog, const FoldCommit& fold, RowTransaction* rows) {
   assert(!fold.inputs.empty());

@@ -15,15 +15,34 @@
 
 namespace varve {
 
+// Gives the full paths of a fold's outputs.
+struct OutputDirectories {
+  std::string of_data;
+  // No partition folder, whose key DuckDB 1.5.2 would take for a column of the delete file.
+  std::string of_deletes;
+
+  std::string DataPathOf(const proto::FoldOutput& output) const {
+    return of_data + output.folder() + output.data_name();
+  }
+  std::string DeletePathOf(const proto::FoldOutput& output) const {
+    return of_deletes + output.delete_name();
+  }
+};
+
 struct FoldCommit {
   const TableDirectories& directories;
   const FoldPlan& plan;
   const FoldInputs& inputs;  // as the transaction has them
   const proto::FoldResult& result;
-  std::string directory;  // of the outputs
+  const OutputDirectories& outputs;
 
-  // Of one of the output's two files, as its row has it.
-  ScheduledPath PathOf(const proto::FoldOutput& output, const std::string& name) const;
+  // As the rows of the two files have them.
+  ScheduledPath DataPathOf(const proto::FoldOutput& output) const {
+    return directories.ToStored(plan.table, outputs.DataPathOf(output));
+  }
+  ScheduledPath DeletePathOf(const proto::FoldOutput& output) const {
+    return directories.ToStored(plan.table, outputs.DeletePathOf(output));
+  }
 };
 
 // Erases and schedules the inputs, adds the outputs, and commits through the pipeline.

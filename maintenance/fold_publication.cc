@@ -58,8 +58,8 @@ absl::Status FoldJob::CarryDeletes(FoldInputs inputs) {
   result_ = *std::move(result);
   for (const proto::FoldOutput& output : result_.outputs()) {
     if (output.has_end()) continue;
-    VARVE_RETURN_IF_ERROR(folder_->Remove(directory_ + output.folder() + output.delete_name()));
-    VARVE_RETURN_IF_ERROR(Upload(output, output.deletes(), output.delete_name()));
+    VARVE_RETURN_IF_ERROR(folder_->Remove(outputs_.DeletePathOf(output)));
+    VARVE_RETURN_IF_ERROR(Upload(output.deletes(), outputs_.DeletePathOf(output)));
   }
   carried_ = std::move(inputs);
   return absl::OkStatus();

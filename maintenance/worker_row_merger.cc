@@ -118,7 +118,7 @@ class MergedRowsBuilder {
 
   std::optional<WrittenFile> DeletesOf(const proto::FoldOutput& output) {
     if (!output.has_deletes()) return std::nullopt;
-    return DeleteFileOf(output, Place(output.folder() + output.delete_name(), output.deletes()));
+    return DeleteFileOf(output, Place(output.delete_name(), output.deletes()));
   }
 
   RowMergeResult::FileEnds EndsOf(const proto::MergedInput& merged) {

@@ -34,6 +34,23 @@ class OldestClientTest(unittest.TestCase):
         self.assertEqual(self.duck.sql(COUNT.format("lake")), [(92,)])
         self.assertIn("0 errors, 0 notes", self.server.varve("verify"))
 
+    def test_deletes_from_partitions_after_a_merge_and_a_fold(self):
+        self.duck.sql("CREATE TABLE t (i INT, p INT); ALTER TABLE t SET PARTITIONED BY (p)")
+        self.server.varve("branch", "create", "b")
+        self.attach("b")
+        self.duck.sql("INSERT INTO b.t SELECT range, range % 2 FROM range(1000);"
+                      "DELETE FROM b.t WHERE i < 100; DELETE FROM b.t WHERE i < 200")
+        self.server.varve("merge", "b")
+        self.duck.sql("DELETE FROM t WHERE i < 500; DELETE FROM t WHERE i < 600")
+        versions = self.duck.sql("SELECT snapshot_id FROM lake.snapshots() WHERE snapshot_id > 0")
+        history = ";".join(f"SELECT count(i) FROM t AT (VERSION => {version}) WHERE i >= 0" for (version,) in versions)
+        counts = self.duck.sql(history)
+        self.assertEqual(counts[-3:], [(800,), (500,), (400,)])
+        files = self.server.files()
+        self.server.varve("maintenance", "apply")
+        self.assertTrue(any("delete" in path.name for path in self.server.files() - files))
+        self.assertEqual(self.duck.sql(history), counts)
+
 
 if __name__ == "__main__":
     unittest.main()
