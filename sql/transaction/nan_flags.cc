@@ -1,4 +1,4 @@
-#include "maintenance/nan_flags.h"
+#include "sql/transaction/nan_flags.h"
 
 #include <algorithm>
 #include <cassert>
@@ -24,7 +24,7 @@
 #include "maintenance/worker/parquet_footer.h"
 #include "objects/cancel_requests.h"
 
-namespace varve {
+namespace varve::sql {
 namespace {
 
 constexpr int64_t kDefaultRowGroupRows = 122'880;
@@ -204,4 +204,4 @@ absl::Status CorrectNanFlags(const NanFlagOptions& options, RowTransaction* rows
   return absl::OkStatus();
 }
 
-}  // namespace varve
+}  // namespace varve::sql

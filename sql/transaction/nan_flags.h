@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "catalog/row_transaction.h"
 
-namespace varve {
+namespace varve::sql {
 
 struct NanFlagOptions {
   bool reads_buckets = false;  // the server is known to have credentials
@@ -24,4 +24,4 @@ struct NanFlagOptions {
 // Corrects the files only. Requires: the owner of statistics runs afterwards.
 absl::Status CorrectNanFlags(const NanFlagOptions& options, RowTransaction* rows);
 
-}  // namespace varve
+}  // namespace varve::sql
