@@ -24,11 +24,13 @@ class RestrictedTable : public Table {
 
   bool is_versioned() const override { return table_->is_versioned(); }
   absl::StatusOr<std::unique_ptr<BatchReader>> Scan(const TableScan& scan) const override {
+    if (keys_.values.empty()) return ReadBatch(ColumnBatch(TypesOf(scan)));
     return table_->Scan(Restricted(scan));
   }
   absl::StatusOr<std::vector<std::unique_ptr<BatchReader>>> ScanInParts(
       const TableScan& scan, size_t most) const override {
-    return table_->ScanInParts(Restricted(scan), most);
+    return keys_.values.empty() ? Table::ScanInParts(scan, most)
+                                : table_->ScanInParts(Restricted(scan), most);
   }
   absl::StatusOr<std::vector<std::string>> ExplainScan(const TableScan& scan) const override {
     return table_->ExplainScan(Restricted(scan));

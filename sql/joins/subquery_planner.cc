@@ -48,8 +48,7 @@ class QueryTable : public Table {
     auto reader = std::make_unique<Reader>();
     VARVE_ASSIGN_OR_RETURN(reader->rows, query_->Open(no_parameters_, CurrentCancellation()));
     reader->columns = scan.columns;
-    for (const size_t column : scan.columns)
-      reader->types.push_back(PhysicalOf(columns()[column].type));
+    reader->types = TypesOf(scan);
     return reader;
   }
   absl::StatusOr<std::vector<std::string>> ExplainScan(const TableScan& /*scan*/) const override {

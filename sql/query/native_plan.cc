@@ -287,9 +287,7 @@ class NativeQuery : public GeneralQuery {
     if (!keys.empty()) {
       rows = SortRows(std::move(rows), std::move(keys), std::move(scanned), wanted);
     }
-    if (offset > 0 || (limit.has_value() && (!plan_->sort.empty() || *limit == 0))) {
-      rows = LimitRows(std::move(rows), offset, limit);
-    }
+    if (offset > 0 || limit.has_value()) rows = LimitRows(std::move(rows), offset, limit);
     if (!is_plain) {
       rows = std::make_unique<OutputRows>(std::move(rows), std::move(outputs), types_,
                                           std::move(constants), plan_->context->format);

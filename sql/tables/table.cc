@@ -25,4 +25,13 @@ std::unique_ptr<BatchReader> ReadBatch(ColumnBatch batch) {
   return std::make_unique<OneBatch>(std::move(batch));
 }
 
+std::vector<PhysicalType> Table::TypesOf(const TableScan& scan) const {
+  std::vector<PhysicalType> types;
+  for (const size_t column : scan.columns) {
+    types.push_back(column == kCtidColumn ? PhysicalType::kInt64
+                                          : PhysicalOf(columns()[column].type));
+  }
+  return types;
+}
+
 }  // namespace varve::sql

@@ -53,6 +53,7 @@ struct TableScan {
   // Only what is visible at this snapshot: `begin_snapshot <= S AND (end_snapshot IS NULL OR
   // end_snapshot > S)`. Only for tables with is_versioned().
   std::optional<SnapshotId> visible_at;
+  // The caller needs no more rows than this. A table may still return more.
   std::optional<uint64_t> limit;
   // Whether rows must come in key order.
   bool in_key_order = false;
@@ -64,6 +65,8 @@ class Table {
  public:
   virtual ~Table() = default;
   const std::vector<ResultColumn>& columns() const { return columns_; }
+  // Of the batches that the scan returns.
+  std::vector<PhysicalType> TypesOf(const TableScan& scan) const;
   // What a view stands for; nullptr: it is a table.
   virtual const ViewQuery* view() const { return nullptr; }
   // Whether it has begin_snapshot and end_snapshot with their meaning.

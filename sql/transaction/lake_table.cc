@@ -391,14 +391,9 @@ absl::StatusOr<std::unique_ptr<RowScan>> LakeTable::OpenScan(const TableScan& sc
 // Rows named by their ctids, found one by one. `names` is one of the scan's terms.
 absl::StatusOr<std::unique_ptr<BatchReader>> LakeTable::ReadNamed(const Term& names,
                                                                   const TableScan& scan) const {
-  std::vector<PhysicalType> types;
-  for (const size_t column : scan.columns) {
-    types.push_back(column == kCtidColumn ? PhysicalType::kInt64
-                                          : PhysicalOf(columns()[column].type));
-  }
   const bool needs_values = scan.terms.size() > 1 || std::ranges::count(scan.columns, kCtidColumn) <
                                                          std::ssize(scan.columns);
-  ColumnBatch batch(types);
+  ColumnBatch batch(TypesOf(scan));
   size_t count = 0;
   for (const int64_t ctid : CtidsNamedBy(names)) {
     if (count == scan.limit) break;

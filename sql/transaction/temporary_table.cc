@@ -77,12 +77,7 @@ TemporaryTable::Rows& TemporaryTable::MutableRows() {
 }
 
 absl::StatusOr<std::unique_ptr<BatchReader>> TemporaryTable::Scan(const TableScan& scan) const {
-  std::vector<PhysicalType> types;
-  for (const size_t column : scan.columns) {
-    types.push_back(column == kCtidColumn ? PhysicalType::kInt64
-                                          : PhysicalOf(columns()[column].type));
-  }
-  return std::make_unique<TemporaryReader>(rows_, scan, std::move(types));
+  return std::make_unique<TemporaryReader>(rows_, scan, TypesOf(scan));
 }
 
 absl::Status TemporaryTable::Check(std::span<const Datum> row, int64_t except) const {

@@ -8,7 +8,8 @@ from collections import Counter
 from bench.client import file_lists
 from tests.admin.fixture import PASSWORD
 from tests.server.effects.fixture import Session
-from tests.server.effects.joins_test import COLUMNS, FILES, LAST_SNAPSHOT, TABLE, LargeTableTest, checked_cast, visible
+from tests.server.effects.joins_test import (COLUMNS, FILES, LAST_SNAPSHOT, TABLE, FileLists, LargeTableTest,
+                                             checked_cast, visible)
 
 REWRITES = 300
 MOST_SURVIVORS = 1000  # the first 400 files have unusual statistics, and a condition selects up to 400 more
@@ -148,3 +149,38 @@ class PruningTest(LargeTableTest):
             self.assertTrue(Counter(ana(query)) == Counter(branch(query)), query)
         self.assertEqual(self.unpruned(".*"), before)  # EXPLAIN is not for limited users
         self.assertEqual(ana(file_lists.by_integer(4, 900)), "42501")
+
+
+class ExpiredSnapshotTest(LargeTableTest):
+    """Conditions on snapshot ids keep their meaning when the snapshots are gone."""
+
+    FILES_AT_50 = f"ducklake_data_file f WHERE f.table_id = {TABLE} AND {visible('f.', 50)}"
+
+    def setUp(self):
+        self.both(f"DELETE FROM ducklake_snapshot WHERE snapshot_id < {LAST_SNAPSHOT} AND snapshot_id % 7 <> 0")
+        for files in "ducklake_data_file", "ducklake_delete_file":
+            self.both(f"DELETE FROM {files} WHERE NOT EXISTS "
+                      f"(SELECT 1 FROM ducklake_snapshot WHERE {visible('', 'snapshot_id')})")
+
+    def test_random_file_lists(self):
+        for queries in FileLists(seed=3), Rewrites(seed=3):
+            for _ in range(40):
+                with self.subTest():
+                    self.same(queries.query())
+
+    def test_a_list_of_no_file(self):
+        statistics = f"ducklake_file_column_stats WHERE table_id = {TABLE} AND column_id = 1"
+        for target in "f.path", "upper(f.path)":
+            self.assertEqual(self.same(
+                f"SELECT {target} FROM ducklake_data_file f LEFT JOIN (SELECT * FROM {statistics}) s "
+                f"USING (data_file_id) WHERE f.table_id = {TABLE} AND {visible('f.', 50)} "
+                "AND f.data_file_id >= 2000 AND (s.data_file_id IS NULL OR s.min_value::BIGINT < 0)"), [])
+
+    def test_limit(self):
+        self.both(f"CREATE VIEW listed AS SELECT path FROM {self.FILES_AT_50}")
+        for rows in self.FILES_AT_50, "listed":
+            for limit in 0, 1, 5:
+                some = f"SELECT path FROM {rows} LIMIT {limit}"
+                for query in some, f"{some} OFFSET 2", f"SELECT * FROM ({some}) s", f"({some}) UNION ALL ({some})":
+                    with self.subTest(query):
+                        self.assertEqual(len(self.ours(query)), len(self.theirs(query)))
