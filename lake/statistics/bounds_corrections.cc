@@ -83,6 +83,13 @@ StatisticsFault FaultOfOutliers(const ColumnHistory& column, const Row& statisti
   return fault;
 }
 
+// DuckDB 1.5 denies the NaNs of all row groups but the last, and the catalog cannot tell which.
+std::optional<std::string> VariantWithNans(const ColumnHistory& column, const Row& statistics) {
+  const std::optional<std::string_view> fields = TextOrNullOf(statistics[column_stats::kExtra]);
+  return column.type() == "variant" && fields.has_value() ? AllowNansInVariant(*fields)
+                                                          : std::nullopt;
+}
+
 std::vector<StatisticsFault> FaultsOfColumn(const ColumnValues& values, const Row& statistics) {
   const ColumnHistory& column = values.column();
   const PossibleValues allowed = AllowedBy(statistics, column.order());
@@ -92,6 +99,12 @@ std::vector<StatisticsFault> FaultsOfColumn(const ColumnValues& values, const Ro
   }
   for (const auto& [evidence, outliers] : values.outliers()) {
     faults.push_back(FaultOfOutliers(column, statistics, allowed, evidence, outliers));
+  }
+  if (VariantWithNans(column, statistics).has_value()) {
+    faults.push_back(FaultOfColumn(statistics, FaultKind::kUnstatedRowsOutside,
+                                   StrCat("the statistics of column ", column.versions.back().name,
+                                          " rule out NaNs, which its files may hold")));
+    faults.back().misleads_readers = false;  // unless they do
   }
   if (faults.empty() && !column.order().has_value()) {
     faults.push_back(FaultOfColumn(statistics, FaultKind::kUnstatedRowsOutside,
@@ -257,6 +270,9 @@ Row TableCorrector::Covering(const ColumnValues& values, const PossibleValues& n
                            .fills_unknown = fills_unknown,
                            .replaces_narrow = values.column().was_retyped()});
   AllowGeometries(values.geometries(), &after);
+  if (const std::optional<std::string> fields = VariantWithNans(values.column(), after)) {
+    after.SetBytes(column_stats::kExtra, *fields);
+  }
   return after;
 }
 

@@ -108,4 +108,19 @@ std::string UniteGeometries(std::string_view ours, std::string_view theirs) {
   return united == before ? std::string(ours) : united.dump();
 }
 
+// [{"field_name": "root", "shredded_type": "float64", "contains_nan": false, …}]
+std::optional<std::string> AllowNansInVariant(std::string_view fields) {
+  using Json = nlohmann::ordered_json;
+  Json parsed = Json::parse(fields, nullptr, /*allow_exceptions=*/false);
+  if (!parsed.is_array()) return std::nullopt;
+  bool has_changed = false;
+  for (Json& field : parsed) {
+    const auto flag = field.find("contains_nan");
+    if (flag == field.end() || *flag != false) continue;
+    *flag = true;
+    has_changed = true;
+  }
+  return has_changed ? std::optional(parsed.dump()) : std::nullopt;
+}
+
 }  // namespace varve

@@ -58,4 +58,8 @@ Row NarrowToValues(Row statistics, const PossibleValues& needed);
 // for one without values. Returns `ours` itself if it allows `theirs`, or either has another form.
 std::string UniteGeometries(std::string_view ours, std::string_view theirs);
 
+// The extra_stats of a variant column, with NaNs allowed in each field. nullopt: none rules them
+// out, or they have another form.
+std::optional<std::string> AllowNansInVariant(std::string_view fields);
+
 }  // namespace varve

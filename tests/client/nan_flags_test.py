@@ -86,6 +86,27 @@ class FooterTest(LakeTest):
         self.assert_finds_the_nan()
 
 
+class VariantTest(LakeTest):
+    CASES = {"x": "v::DOUBLE", "{'a': x, 'b': 'text'}": "v.a::DOUBLE", "{'a': {'b': x::FLOAT}}": "v.a.b::FLOAT"}
+
+    def test_fields_allow_nans(self):
+        self.start()
+        for value, field in self.CASES.items():
+            with self.subTest(value):
+                self.duck.sql(f"CREATE OR REPLACE TABLE t AS SELECT {value}::VARIANT AS v FROM ({rows(100, -1)});"
+                              f"INSERT INTO t SELECT {value}::VARIANT FROM ({rows()})")
+                self.assert_finds_the_nan(column=field)
+        self.assertIn("0 errors, 0 notes", self.server.varve("verify"))
+
+    def test_heal_repairs_what_another_catalog_has_stored(self):
+        self.start(server=Server("--guard=off"))
+        self.duck.sql(f"CREATE TABLE t AS SELECT x::VARIANT AS v FROM ({rows()})")
+        self.assertEqual(self.duck.sql("SELECT count(*) FROM t WHERE v::DOUBLE > 1000"), [(0,)])
+        self.assertIn("rule out NaNs", self.server.varve("verify"))
+        self.server.varve("heal")
+        self.assert_finds_the_nan(column="v::DOUBLE")
+
+
 class UnreadableFooterTest(LakeTest):
     def assert_allows_nans_in_large_files(self, cause):
         self.duck.sql(f"CREATE TABLE t AS {rows(60_000, nan_at=-1)}")
