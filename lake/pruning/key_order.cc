@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "base/text.h"
 #include "tiers/statistics_keys.h"
 
@@ -18,7 +19,7 @@ bool HasYear(const Type& type) {
 // Excludes NaN, infinities, and years outside 1 to 9999, which readers of texts disagree on.
 bool IsFiniteText(const Type& type, const std::string& text) {
   return !text.empty() && absl::ascii_isdigit(text.back()) &&
-         (!HasYear(type) || (text.find('-') == 4 && !text.starts_with("0000")));
+         (!HasYear(type) || (text.find('-') == 4 && !absl::StrContains(text, "BC")));
 }
 
 ValueOrder OrderOfKey(const StatisticsCondition& comparison, const Type& type, int128_t key) {

@@ -5,10 +5,15 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
 
 #include "base/strings.h"
+#include "base/text.h"
 #include "tests/base/random_values.h"
 #include "tests/seed.h"
+#include "tiers/statistics_keys.h"
 
 namespace varve {
 namespace {
@@ -26,6 +31,42 @@ StatisticsCondition SmallintComparison(Comparison op, int64_t constant, int* eva
           .op = op,
           .order = order,
           .keeps_order = [](const Type& type) { return type.kind() != TypeKind::kDate; }};
+}
+
+// Like DuckDB 2.0, it takes a time that is not in ISO form for infinity.
+ValueOrder OrderOfCheckedTime(const Datum& bound) {
+  const std::string_view text = bound.bytes();
+  const bool is_iso =
+      text.find('-') == 4 && text.find_first_not_of("0123456789-+:. ") == std::string_view::npos;
+  return is_iso && text < "2020" ? ValueOrder::kLess : ValueOrder::kGreater;
+}
+
+TEST(KeyThresholds, AgreeWithTheTextsOfAllYears) {
+  constexpr int64_t kMicrosOfYear = 365LL * 86'400'000'000;
+  const StatisticsCondition comparison{.kind = StatisticsCondition::Kind::kCompare,
+                                       .op = Comparison::kLess,
+                                       .order = OrderOfCheckedTime,
+                                       .keeps_order = [](const Type&) { return true; }};
+  RandomValues random(TestSeed());
+  for (const auto& [kind, year] : {std::pair<TypeKind, int64_t>(TypeKind::kDate, 365),
+                                   {TypeKind::kTimestamp, kMicrosOfYear},
+                                   {TypeKind::kTimestampTz, kMicrosOfYear}}) {
+    const Type type(kind);
+    int decided = 0;
+    for (int round = 0; round < 500; ++round) {
+      const int64_t low = (static_cast<int64_t>(random.Below(12'000)) - 6'000) * year;
+      const int64_t high = low + static_cast<int64_t>(random.Below(8'000)) * year;
+      const std::optional<KeyThresholds> thresholds = FindThresholds(comparison, type, low, high);
+      if (!thresholds.has_value()) continue;
+      ++decided;
+      for (const int64_t key : {low, (low + high) / 2, high}) {
+        std::string text;
+        AppendText(type, *ValueOfKey(type, key), &text);
+        ASSERT_EQ(thresholds->OrderOf(key), OrderOfCheckedTime(Datum::Bytes(text))) << text;
+      }
+    }
+    EXPECT_GT(decided, 100);
+  }
 }
 
 TEST(KeyOutcomesCache, AnswersAsEachPackAloneDoes) {
