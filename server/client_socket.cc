@@ -1,10 +1,15 @@
 #include "server/client_socket.h"
 
 #include <poll.h>
+#include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cassert>
+#include <climits>
 #include <utility>
 
 namespace varve {
@@ -20,6 +25,13 @@ asio::generic::stream_protocol ProtocolOf(const ClientSocket::Socket& socket) {
 
 }  // namespace
 
+int FirstReservedDescriptor() {
+  rlimit files{};
+  getrlimit(RLIMIT_NOFILE, &files);
+  const int limit = static_cast<int>(std::min<rlim_t>(files.rlim_cur, INT_MAX));
+  return limit - std::min(limit / 2, std::max(limit / 4, 64));
+}
+
 ClientSocket::ClientSocket(Socket socket)
     : socket_(std::move(socket)), file_(socket_.native_handle()), protocol_(ProtocolOf(socket_)) {
   std::error_code error;  // of one that is gone before it was served; reading meets it again
@@ -33,7 +45,9 @@ ClientSocket::~ClientSocket() {
 }
 
 ClientSocket::Socket& ClientSocket::watched() {
-  if (std::exchange(is_out_, false)) {
+  const MutexLock lock(&mutex_);
+  if (interrupt_ >= 0) {
+    ::close(std::exchange(interrupt_, -1));
     std::error_code error;
     socket_.assign(protocol_, file_, error);
     socket_.non_blocking(true, error);
@@ -41,12 +55,20 @@ ClientSocket::Socket& ClientSocket::watched() {
   return socket_;
 }
 
-void ClientSocket::TakeOut() {
+bool ClientSocket::TakeOut() {
+  const MutexLock lock(&mutex_);
+  if (interrupt_ >= 0) return true;
+  const int event = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  if (event < 0) return false;
   std::error_code error;
-  if (!is_out_ && socket_.is_open()) {
-    socket_.release(error);
-    is_out_ = !error;
+  const bool may_keep = event < FirstReservedDescriptor();
+  if (may_keep) socket_.release(error);
+  if (!may_keep || error) {
+    ::close(event);
+    return false;
   }
+  interrupt_ = event;
+  return true;
 }
 
 size_t ClientSocket::ReadSome(std::span<char> room) const {
@@ -59,9 +81,20 @@ size_t ClientSocket::WriteSome(std::string_view bytes) const {
       std::max<ssize_t>(::send(file_, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL), 0));
 }
 
-bool ClientSocket::HasInput(int milliseconds) const {
-  pollfd ready{.fd = file_, .events = POLLIN};
-  return ::poll(&ready, 1, milliseconds) == 1;
+bool ClientSocket::AwaitInput(std::chrono::milliseconds time) const {
+  std::array<pollfd, 2> ready = {{{.fd = file_, .events = POLLIN}, {.events = POLLIN}}};
+  {
+    const MutexLock lock(&mutex_);
+    assert(interrupt_ >= 0);
+    ready.back().fd = interrupt_;
+  }
+  return ::poll(ready.data(), ready.size(), static_cast<int>(time.count())) > 0 &&
+         ready.back().revents == 0;
+}
+
+void ClientSocket::Interrupt() const {
+  const MutexLock lock(&mutex_);
+  if (interrupt_ >= 0) ::eventfd_write(interrupt_, 1);
 }
 
 bool ClientSocket::HasClientGone() const {

@@ -31,9 +31,11 @@ constexpr size_t kShownStatement = 1'000;
 constexpr int kPromptBeforeSpinning = 8;
 constexpr std::chrono::microseconds kLooks(50);
 constexpr std::chrono::microseconds kPrompt(100);  // with the time it takes to be woken
-constexpr int kSoonMilliseconds = 5;
-// What others have posted to the connection has its turn after this time at the latest.
-constexpr std::chrono::milliseconds kLongestHold(50);
+// How long a thread waits for the next request of its client. Each has a stack and a heap of its
+// own, so only a few wait long.
+constexpr std::chrono::milliseconds kShortWait(5);
+constexpr std::chrono::milliseconds kLongWait(1'000);
+constexpr size_t kMostLongWaits = 8;
 constexpr std::chrono::milliseconds kBetweenLooks(100);  // while it waits for others that commit
 
 void ReleaseLargeBuffer(std::string* sent) {
@@ -119,12 +121,14 @@ void Connection::Start(const ClientOrigin& origin) {
 
 template <typename Work>
 void Connection::Post(Work work) {
+  ++posted_;
   asio::post(socket_.executor(), [weak = weak_from_this(), work = std::move(work)] {
-    if (const std::shared_ptr<Connection> self = weak.lock();
-        self != nullptr && !self->is_stopped_) {
-      work(self.get());
-    }
+    const std::shared_ptr<Connection> self = weak.lock();
+    if (self == nullptr) return;
+    --self->posted_;
+    if (!self->is_stopped_) work(self.get());
   });
+  socket_.Interrupt();
 }
 
 // --- On the strand ---
@@ -178,17 +182,10 @@ bool Connection::ReadSoon() {
   if (is_reading_ || tls_.has_value() || conversation_ == nullptr || !in_.bytes().empty()) {
     return false;
   }
+  Threads& threads = *context_.threads;
+  // In this order: what is posted after the test of posted_ interrupts the wait.
+  if (threads.working() >= threads.count() || !socket_.TakeOut() || posted_ > 0) return false;
   const auto start = std::chrono::steady_clock::now();
-  if (++read_soon_ == 1) {
-    held_since_ = start;
-  } else if (start - held_since_ > kLongestHold) {
-    read_soon_ = 0;
-    return false;
-  }
-  // One that has asked again at once will do so once more.
-  if (read_soon_ > 1) {
-    socket_.TakeOut();
-  }
   const std::span<char> room = in_.Prepare();
   const auto read = [&] {
     const size_t size = socket_.ReadSome(room);
@@ -197,21 +194,20 @@ bool Connection::ReadSoon() {
   };
   // To be woken takes longer than some clients think, so while a processor is free, this one looks.
   static const size_t processors = sql::AvailableProcessors();
-  if (prompt_requests_ == kPromptBeforeSpinning && context_.threads->working() < processors) {
+  if (prompt_requests_ == kPromptBeforeSpinning &&
+      threads.working() < processors + threads.idle()) {
     do {
       if (read()) {
         return true;
       }
     } while (std::chrono::steady_clock::now() - start < kLooks);
   }
-  const bool has_read = socket_.HasInput(kSoonMilliseconds) && read();
+  const Threads::Idle idle(&threads);
+  const bool has_read =
+      socket_.AwaitInput(threads.idle() <= kMostLongWaits ? kLongWait : kShortWait) && read();
   const bool was_prompt = has_read && std::chrono::steady_clock::now() - start < kPrompt;
   prompt_requests_ = was_prompt ? std::min(prompt_requests_ + 1, kPromptBeforeSpinning) : 0;
-  if (has_read) {
-    return true;
-  }
-  read_soon_ = 0;
-  return false;
+  return has_read;
 }
 
 void Connection::Drive() {

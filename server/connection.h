@@ -138,9 +138,7 @@ class Connection : public Client,
   bool is_sending_ = false;
   bool is_reading_ = false;
   bool is_stopped_ = false;
-  int read_soon_ = 0;                                 // times in a row
-  std::chrono::steady_clock::time_point held_since_;  // the first of those
-  int prompt_requests_ = 0;                           // in a row
+  int prompt_requests_ = 0;  // in a row
   bool ends_when_idle_ = false;
   std::optional<sql::PruningObstacle> unpruned_;  // of the running statement
   // What to do when the output is sent.
@@ -151,6 +149,7 @@ class Connection : public Client,
   std::atomic<Conversation*> conversation_ = nullptr;
   std::atomic<bool> has_listened_ = false;  // until then, no notification wakes it
   std::atomic<bool> is_closing_ = false;    // Close() has posted its work
+  std::atomic<size_t> posted_ = 0;          // work that waits for the strand
   mutable std::mutex mutex_;                // of what follows
   std::string user_;
   std::string database_;

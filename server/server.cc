@@ -4,14 +4,12 @@
 #include "server/connection.h"
 // Connection's header chooses asio without boost.
 #include <rocksdb/perf_level.h>
-#include <sys/resource.h>
 #include <algorithm>
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 #include <atomic>
 #include <chrono>
-#include <climits>
 #include <utility>
 
 #include "base/status.h"
@@ -32,15 +30,6 @@ constexpr auto kBetweenTicks = std::chrono::milliseconds(100);
 constexpr size_t kHeard = 200;
 // The same for clients that have got a reserved descriptor.
 constexpr int kHeardOnReserve = 8;
-
-// The system gives out the lowest free descriptor. Clients keep none from this one on, so that
-// storage, replication and HTTP can always open theirs.
-int FirstReservedDescriptor() {
-  rlimit files{};
-  getrlimit(RLIMIT_NOFILE, &files);
-  const int limit = static_cast<int>(std::min<rlim_t>(files.rlim_cur, INT_MAX));
-  return limit - std::min(limit / 2, std::max(limit / 4, 64));
-}
 
 template <typename Condition>
 void SleepWhile(const Condition& condition, absl::Time deadline) {

@@ -44,7 +44,20 @@ class Threads {
     Threads* const threads_;
   };
 
+  // While it lives, a thread that works waits for its client, and needs no processor.
+  class Idle {
+   public:
+    explicit Idle(Threads* threads) : threads_(threads) { ++threads_->idle_; }
+    ~Idle() { --threads_->idle_; }
+    Idle(const Idle&) = delete;
+    Idle& operator=(const Idle&) = delete;
+
+   private:
+    Threads* const threads_;
+  };
+
   size_t working() const { return working_; }
+  size_t idle() const { return idle_; }  // among those
   // Fewer than are needed if the system starts no more; statements then wait for each other.
   size_t count() const { return count_; }
 
@@ -57,6 +70,7 @@ class Threads {
   const size_t fewest_;
   const Serve serve_;
   std::atomic<size_t> working_ = 0;
+  std::atomic<size_t> idle_ = 0;
   std::atomic<size_t> count_ = 0;
   std::mutex mutex_;  // of what follows
   std::list<std::thread> running_;

@@ -12,6 +12,7 @@ namespace {
 
 constexpr uint64_t kL2RowsPerChangedRow = 8;
 constexpr uint64_t kRewrittenRowsPerMergedRow = 4;
+constexpr uint64_t kFewRows = uint64_t{1} << 14;
 // What starts a round.
 constexpr uint64_t kManyChangedRows = uint64_t{1} << 15;
 constexpr uint64_t kManyMergedRows = uint64_t{1} << 18;
@@ -65,7 +66,8 @@ CompactionNeed FindCompactionNeed(const CatalogState& state, const MergedRows& m
                         (is_merged_often && merged_rows >= kManyMergedRows);
     need.is_due |= is_due;
     // Dynamic relations may be thousands, each of which would keep an L2 file alive.
-    if (is_due || (!relation->dynamic && (has_changed_much || is_merged_often))) {
+    const bool is_small = changed + in_l2 <= kFewRows;
+    if (is_due || (!relation->dynamic && (has_changed_much || is_merged_often || is_small))) {
       need.relations.push_back(relation->id);
     }
   }

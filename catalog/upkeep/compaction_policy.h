@@ -5,8 +5,9 @@
 // compacting
 //
 //   - when its changed rows are an eighth of its rows in L2, which bounds both how often a row is
-//     rewritten and how much a scan merges; or
-//   - when scans have merged a quarter as many of its rows as a compaction would rewrite.
+//     rewritten and how much a scan merges;
+//   - when scans have merged a quarter as many of its rows as a compaction would rewrite; or
+//   - when it has few rows, since an L1 run costs each scan a fixed time, however short it is.
 //
 // Each round also syncs files and commits twice, so it waits until one relation has many such rows.
 // What a load leaves below these bounds is compacted once it has ended, if there is time to spare.

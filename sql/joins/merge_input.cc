@@ -9,6 +9,12 @@
 #include "base/status.h"
 
 namespace varve::sql {
+namespace {
+
+// The client reads the first rows while the others are joined.
+constexpr ptrdiff_t kPartnersAtOnce = 500;
+
+}  // namespace
 
 bool MergeInput::Suits(const JoinPlan& plan) {
   if (plan.sources.size() != 2 || !plan.MayStream() ||
@@ -47,26 +53,36 @@ MergeInput::MergeInput(const JoinPlan& plan, SourceRows first, std::unique_ptr<F
   assert(Suits(plan) && second_ != nullptr);
 }
 
+absl::Status MergeInput::ReadSecond(std::span<const int64_t> keys, SourceRows* second) {
+  assert(next_ == end_ && second_ != nullptr);
+  VARVE_ASSIGN_OR_RETURN(const bool has_rows, second_->Next());
+  if (!has_rows) {
+    second_.reset();
+    second->index = KeyIndex();
+    end_ = keys.size();
+    return absl::OkStatus();
+  }
+  second->batch = second_->current().batch;
+  second->BuildIndex(keys_);
+  const std::span<const int64_t> partners = second->index.hashes();
+  if (partners.empty()) return absl::OkStatus();
+  assert(next_ == 0 || keys[next_ - 1] <= partners.front());
+  if (next_ > 0 && keys[next_ - 1] == partners.front()) --next_;
+  end_ = std::ranges::upper_bound(keys, partners.back()) - keys.begin();
+  return absl::OkStatus();
+}
+
 absl::StatusOr<bool> MergeInput::Next(ColumnBatch* first, SourceRows* second) {
   const std::span<const int64_t> keys = first_.column(keys_.front().outer.column).int64s();
-  size_t begin = next_;
-  while (begin == next_) {
+  while (next_ == end_) {
     if (second_ == nullptr) return false;
-    VARVE_ASSIGN_OR_RETURN(const bool has_rows, second_->Next());
-    if (!has_rows) {
-      second_.reset();
-      second->index = KeyIndex();
-      next_ = keys.size();
-      continue;
-    }
-    second->batch = second_->current().batch;
-    second->BuildIndex(keys_);
-    const std::span<const int64_t> partners = second->index.hashes();
-    if (partners.empty()) continue;
-    assert(next_ == 0 || keys[next_ - 1] <= partners.front());
-    if (next_ > 0 && keys[next_ - 1] == partners.front()) --begin;
-    next_ = std::ranges::upper_bound(keys, partners.back()) - keys.begin();
+    VARVE_RETURN_IF_ERROR(ReadSecond(keys, second));
   }
+  const size_t begin = std::exchange(next_, end_);
+  const std::span<const int64_t> partners = second->index.hashes();
+  const auto from = std::ranges::lower_bound(partners, keys[begin]);
+  if (partners.end() - from > kPartnersAtOnce)
+    next_ = std::ranges::upper_bound(keys, from[kPartnersAtOnce]) - keys.begin();
   std::vector<PhysicalType> types(first_.batch.num_columns());
   for (size_t i = 0; i < types.size(); ++i) types[i] = first_.batch.column(i).type();
   first->Reset(types);

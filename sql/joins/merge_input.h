@@ -28,10 +28,15 @@ class MergeInput {
   absl::StatusOr<bool> Next(ColumnBatch* first, SourceRows* second);
 
  private:
+  // Reads its next batch, and finds the `keys` of the first source that go with it.
+  absl::Status ReadSecond(std::span<const int64_t> keys, SourceRows* second);
+
   const std::span<const JoinKey> keys_;
   const SourceRows first_;
   std::unique_ptr<FilteredScan> second_;  // null at its end
-  size_t next_ = 0;                       // row of the first source
+  // The rows of the first source that are still to be given with that batch.
+  size_t next_ = 0;
+  size_t end_ = 0;
 };
 
 }  // namespace varve::sql

@@ -236,6 +236,19 @@ TEST_F(ServerTest, NotificationsReachIdleListeners) {
   EXPECT_EQ(notification->be_pid, PQbackendPID(teller.get()));
 }
 
+TEST_F(ServerTest, NotificationsReachAListenerThatNeverPauses) {
+  Start();
+  const PqConnection listener = Connect(port());
+  Execute(listener, "LISTEN news");
+  const std::jthread teller([&] { Execute(Connect(port()), "NOTIFY news, 'now'"); });
+  std::unique_ptr<PGnotify, void (*)(void*)> notification(nullptr, PQfreemem);
+  while (notification == nullptr) {
+    ASSERT_EQ(Cell(Execute(listener, "rows 1"), 0, 0), "1");
+    notification.reset(PQnotifies(listener.get()));
+  }
+  EXPECT_STREQ(notification->extra, "now");
+}
+
 TEST_F(ServerTest, DrainingLetsTransactionsEndAndTakesNobodyNew) {
   Start();
   const PqConnection idle = Connect(port());
