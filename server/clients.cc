@@ -30,6 +30,11 @@ void LogTimeout(Client* client, std::string_view setting, absl::Duration limit) 
 }
 
 void EnforceOn(Client* client, absl::Duration login_timeout) {
+  // Its statement was just starting and missed the signal, or the client does not read.
+  if (client->is_terminated()) {
+    client->Cancel(Conversation::CancelReason::kTerminate);
+    return client->Abort();
+  }
   const Activity::Moment moment = client->activity().Get();
   const Client::Timeouts timeouts = client->timeouts();
   switch (moment.state) {
@@ -128,11 +133,12 @@ void Clients::Signal(int32_t process, sql::BackendSignal signal) const {
       found == entries_.end() ? nullptr : found->second.client.lock();
   lock.unlock();
   if (client == nullptr) return;
-  if (signal == sql::BackendSignal::kTerminate) {
-    client->Close(protocol_state::kAdminShutdown,
-                  "terminating connection due to administrator command");
+  if (signal != sql::BackendSignal::kTerminate) {
+    return client->Cancel(Conversation::CancelReason::kUser);
   }
-  client->Cancel(Conversation::CancelReason::kUser);
+  client->Cancel(Conversation::CancelReason::kTerminate);
+  client->Close(protocol_state::kAdminShutdown, kTerminationMessage);
+  client->MarkTerminated();
 }
 
 void Clients::Tell(const Notification& notification) {

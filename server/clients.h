@@ -45,9 +45,12 @@ class Client {
 
   // True only the first time. Closing may take longer than the next look at the timeouts.
   bool MarkTimedOut() { return !timed_out_.exchange(true); }
+  void MarkTerminated() { is_terminated_ = true; }
+  bool is_terminated() const { return is_terminated_; }
 
  private:
   std::atomic<bool> timed_out_ = false;
+  std::atomic<bool> is_terminated_ = false;
 };
 
 class Clients {

@@ -219,8 +219,7 @@ void Connection::Drive() {
       case ClientProtocol::Step::kNeedsInput:
         if (ends_when_idle_ &&
             (protocol_->conversation() == nullptr || protocol_->conversation()->is_idle())) {
-          Close(protocol_state::kAdminShutdown,
-                "terminating connection due to administrator command");
+          Close(protocol_state::kAdminShutdown, kTerminationMessage);
         }
         // A request that arrives after Close() must not overtake it.
         if (!ReadSoon() || is_closing_) {

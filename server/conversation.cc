@@ -61,6 +61,10 @@ bool EndsTransaction(std::string_view tag, std::string_view text) {
   return true;
 }
 
+absl::Status TerminationError() {
+  return sql::MakeError(protocol_state::kAdminShutdown, std::string(kTerminationMessage));
+}
+
 }  // namespace
 
 sql::SessionEvents SideMessages::Events() {
@@ -111,6 +115,7 @@ bool Conversation::is_idle() const {
 }
 
 void Conversation::Cancel(CancelReason reason) {
+  if (reason == CancelReason::kTerminate) is_terminated_ = true;
   if (activity_->Get().state == Activity::State::kWorking) {
     cancelled_ = reason;
     session_->Cancel();
@@ -142,6 +147,9 @@ Conversation::Step Conversation::Advance(InputBuffer* in, std::string* out) {
       ContinueResult();
     } else if (in_query_ && !takes_copy) {
       StartNextOfQuery();
+    } else if (is_terminated_) {
+      AppendError("FATAL", sql::SqlErrorOf(TerminationError()), out);
+      return Step::kEnds;
     } else if (const std::optional<Step> step = TakeMessage(in); step.has_value()) {
       return *step;
     }
@@ -394,6 +402,7 @@ absl::StatusOr<std::unique_ptr<sql::RunningStatement>> Conversation::Execute(
 
 absl::Status Conversation::Start(const sql::StatementRef& statement, Row parameters, bool is_last) {
   NoteStart(statement->text());
+  if (is_terminated_) return TerminationError();
   if (std::optional<absl::StatusOr<std::string>> tag = StartOutside(statement->text());
       tag.has_value()) {
     VARVE_RETURN_IF_ERROR(tag->status());
@@ -600,6 +609,8 @@ void Conversation::Fail(const absl::Status& status) {
       error.message = "canceling statement due to statement timeout";
     } else if (reason == CancelReason::kShutdown) {
       error.message = "canceling statement because the server is shutting down";
+    } else if (reason == CancelReason::kTerminate) {
+      error = sql::SqlErrorOf(TerminationError());
     }
   }
   if (statement_ != nullptr) {

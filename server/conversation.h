@@ -106,7 +106,8 @@ class Conversation {
   // Tells the client what it listens for: at once when it is idle, else as soon as it will be.
   void Deliver(const Notification& notification, std::string* out);
 
-  enum class CancelReason : uint8_t { kNone, kUser, kTimeout, kShutdown };
+  // After kTerminate no statement starts, also none that the client has sent ahead.
+  enum class CancelReason : uint8_t { kNone, kUser, kTimeout, kShutdown, kTerminate };
   // Stops what runs. From any thread.
   void Cancel(CancelReason reason);
 
@@ -216,6 +217,7 @@ class Conversation {
   std::map<std::string, std::string> reported_;  // settings as the client knows them
   std::optional<sql::FormatSettings> format_settings_;
   std::atomic<CancelReason> cancelled_ = CancelReason::kNone;
+  std::atomic<bool> is_terminated_ = false;
   std::atomic<int64_t> statement_timeout_ = 0;
   std::atomic<int64_t> idle_in_transaction_timeout_ = 0;
   std::atomic<int64_t> idle_timeout_ = 0;

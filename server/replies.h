@@ -39,6 +39,9 @@ inline constexpr std::string_view kCannotConnectNow = "57P03";
 inline constexpr std::string_view kIdleSessionTimeout = "57P05";
 }  // namespace protocol_state
 
+inline constexpr std::string_view kTerminationMessage =
+    "terminating connection due to administrator command";
+
 // The error after which the server closes the connection is "FATAL", any other "ERROR".
 void AppendError(std::string_view severity, const sql::SqlError& error, std::string* out);
 void AppendNotice(std::string_view severity, std::string_view state, std::string_view text,

@@ -2,7 +2,7 @@
 //
 // A statement runs on the thread that read it, so that nothing is handed over. It may wait there
 // for the disk; when the last free thread begins to work, one more is started. So a statement never
-// waits for another one to be done, and there are no more threads than statements at work, and one.
+// waits for another one to be done, and there are no more threads than active clients, and one.
 // Those that are not needed for a while end.
 //
 // Thread-safety: any thread. Ownership: owns its threads; the destructor waits for them, so what

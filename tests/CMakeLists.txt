@@ -166,7 +166,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
       COMMAND /usr/bin/python3 -B -m unittest tests.server.drivers.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(tests/server/drivers/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
   endforeach()
-  foreach(name interleavings waits)
+  foreach(name interleavings termination waits)
     add_test(NAME tests/server/locks/${name}_test
       COMMAND /usr/bin/python3 -B -m unittest tests.server.locks.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(tests/server/locks/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)

@@ -103,7 +103,7 @@ class ConfigTest(OperationTest):
         store = f"--store=file:{self.folder}/store"
         self.serve(f"--catalog={self.folder}/a", store, "--advertise=localhost:1")
         follower = self.serve(f"--catalog={self.folder}/b", store, "--follow")
-        wait(lambda: ("follower of localhost:1",) in follower.sql("SELECT found FROM varve.health"))
+        wait(lambda: ("follower of localhost:1",) in (follower.sql("SELECT found FROM varve.health") or []))
 
 
 if __name__ == "__main__":

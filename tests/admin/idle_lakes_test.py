@@ -38,7 +38,9 @@ class FleetTest(OperationTest):
             self.assertEqual(server.sql("CREATE TABLE t (n int); INSERT INTO t VALUES (1)", lake=lake), [])
 
     def numbers(self, server, lake, table="t"):
-        return [n for n, in server.sql(f"SELECT n FROM {table} ORDER BY n", lake=lake)]
+        with server.cursor(lake=lake) as cursor:
+            cursor.execute(f"SELECT n FROM {table} ORDER BY n")
+            return [n for n, in cursor.fetchall()]
 
     def await_closed(self, *servers):
         wait(lambda: not any(map(open_lakes, servers)), "all lakes closed")
