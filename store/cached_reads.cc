@@ -11,8 +11,8 @@
 namespace varve {
 namespace {
 
-// A long scan would only crowd out the rows that are read again.
-constexpr int kMostCachedMoves = 256;
+// A long scan would only crowd out the rows that are read again, such as a wide table's statistics.
+constexpr int kMostCachedMoves = 1024;
 
 // Goes forward through the cache, and takes an iterator of the store where that knows no more.
 class CachedIterator : public rocksdb::Iterator {

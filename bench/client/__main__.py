@@ -12,7 +12,8 @@ from .comparison import Comparison
 from .servers import Postgres
 from .workbench import Workbench
 
-SCENARIOS = ("live", "imported", "grown", "rights", "busy", "branches", "tables", "inlined", "bulk", "iceberg")
+SCENARIOS = ("live", "imported", "grown", "rights", "busy", "branches", "tables", "inlined", "wide", "bulk",
+             "iceberg")
 MANY_TABLES = 10_000
 INLINED_ROWS = 1_000_000
 SNAPSHOTS_PER_COMMIT = 10
@@ -98,6 +99,10 @@ def main() -> None:
             for run in (operations.with_inlined_rows, operations.write_during_flush):
                 with bench.serve("inlined_rows") as catalogs:
                     run(Comparison(f"{INLINED_ROWS:,} inlined rows", catalogs, options.only))
+        if "wide" in options.scenarios:
+            bench.generate("few_tables", 10, lambda _: [])
+            with bench.serve("few_tables") as catalogs:
+                operations.with_wide_table(Comparison(f"{operations.WIDE_COLUMNS} columns", catalogs, options.only))
         if "bulk" in options.scenarios:
             bench.generate("few_tables", 10, lambda _: [])
             for run in (operations.insert_listed_files, operations.write_during_listed_files,

@@ -44,24 +44,27 @@ def _rounds_of(label: str) -> int:
     return ROUNDS_OF_SHORT_STATEMENTS if label.startswith(("insert", "statistics")) else ROUNDS
 
 
-def _print_floor(label: str, lake: LiveLake, varve: Catalog, before: Operation) -> None:
-    def connect(login: str) -> Callable[[], object]:
+def _print_floor(label: str, lake: LiveLake, catalogs: list[Catalog], before: Operation) -> None:
+    def connect(catalog: Catalog, login: str = "") -> tuple[Catalog, Callable[[], object]]:
         if label not in IN_DUCKDB:
-            return partial(varve.new_client(login).query, live_statements.of_lake(lake)[label].sql)
+            return catalog, partial(catalog.new_client(login).query, live_statements.of_lake(lake)[label].sql)
         sql = IN_DUCKDB[label].format(n=ROUNDS_OF_RECENT_ROWS).removeprefix("BEGIN;").removesuffix("; COMMIT")
-        return partial(varve.new_duck(login).run, f"BEGIN; {sql}; ROLLBACK")
+        return catalog, partial(catalog.new_duck(login).run, f"BEGIN; {sql}; ROLLBACK")
 
+    varve = catalogs[0]
     assert isinstance(varve.server, Varve)
     with replaying(varve.server.conninfo, SCANS if label in IN_DUCKDB else ALL_REQUESTS) as login:
-        samples: dict[Callable[[], object], list[float]] = {connect(""): [], connect(login): []}
+        clients = [connect(varve), connect(varve, login), *map(connect, catalogs[1:2])]
+        samples: list[list[float]] = [[] for _ in clients]
         for number in range(_rounds_of(label)):
-            for ask, seconds in samples.items():
-                before(varve, number)
+            for (catalog, ask), seconds in zip(clients, samples):
+                before(catalog, number)
                 start = time.perf_counter()
                 ask()
                 seconds.append(time.perf_counter() - start)
-    waited, floor = (statistics.median(seconds) for seconds in samples.values())
-    print(f"| {label} | {figure(1000 * waited)} | {figure(1000 * floor)} | {figure(waited / floor)} |", flush=True)
+    waited, floor, *indexed = (1000 * statistics.median(seconds) for seconds in samples)
+    ceiling = figure(indexed[0] / floor) if indexed else ""
+    print(f"| {label} | {figure(waited)} | {figure(floor)} | {figure(waited / floor)} | {ceiling} |", flush=True)
 
 
 def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
@@ -92,7 +95,7 @@ def compare(lake: LiveLake, catalogs: list[Catalog], only: str) -> None:
         run.time(label, _rounds_of(label), duck(sql), before=add_column_and_commit if lacks_column else commit)
     run.print_mean()
 
-    # Last, since only Varve gets these commits.
-    print("\n| Large results | Varve | floor | ratio |\n|---|--:|--:|--:|")
+    # Last, since Varve gets twice as many commits.
+    print("\n| Large results | Varve | floor | ratio | ceiling |\n|---|--:|--:|--:|--:|")
     for label in filter(run.wants, LARGE_RESULTS):
-        _print_floor(label, lake, catalogs[0], commit)
+        _print_floor(label, lake, catalogs, commit)

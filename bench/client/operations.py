@@ -14,6 +14,7 @@ from .lakes import BIG, COLUMNS, FIRST_SNAPSHOT, SMALL, SNAPSHOTS, History, add_
 from .released_client import NEWEST_SNAPSHOT
 
 WRITERS = 8
+WIDE_COLUMNS = 400
 EXPIRE = "SELECT count(*) > 0 FROM ducklake_expire_snapshots('lake', older_than => now())"
 FLUSH = "SELECT count(*) FROM ducklake_flush_inlined_data('lake')"
 DROP = "DROP TABLE lake.other"
@@ -142,6 +143,15 @@ def with_inlined_rows(run: Comparison) -> None:
     run.time("sum of a column", 5, duck("SELECT sum(c1) FROM lake.small"))
     write_a_little(run)
     run.time("flush inlined data", 1, duck(FLUSH))
+
+
+def with_wide_table(run: Comparison) -> None:
+    """Each insert raises the upper bounds of all columns."""
+    select = f"SELECT {', '.join(f'i + {c} AS w{c}' for c in range(WIDE_COLUMNS))} FROM"
+    for catalog in run.catalogs:
+        catalog.duck.run(f"CREATE TABLE lake.wide AS {select} range(0) r(i)")
+    run.time("insert one row", 41, duck(f"INSERT INTO lake.wide {select} (SELECT {{n}} AS i)"))
+    run.time("insert one file", 41, duck(f"INSERT INTO lake.wide {select} range({{n}}, {{n}} + 100) r(i)"))
 
 
 def longest_wait(catalog: Catalog, work: Callable[[], object]) -> float:

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/inlined_columns.h"
@@ -13,24 +14,28 @@
 namespace varve {
 namespace {
 
-const ColumnHistory* FindTopLevel(const ColumnHistories& columns, SnapshotId snapshot,
-                                  std::string_view name) {
-  for (const auto& [id, column] : columns) {
-    const ColumnHistory::Version* const version = column.At(snapshot);
-    if (!column.parent.has_value() && version != nullptr && EqualsIgnoreCase(version->name, name)) {
-      return &column;
+// The top-level columns of a table at a snapshot.
+class ColumnsByName {
+ public:
+  ColumnsByName(const ColumnHistories& columns, SnapshotId snapshot) {
+    columns_.reserve(columns.size());
+    for (const auto& [id, column] : columns) {
+      const ColumnHistory::Version* const version = column.At(snapshot);
+      if (!column.parent.has_value() && version != nullptr)
+        columns_.try_emplace(AsciiStrToLower(version->name), &column);
     }
   }
-  return nullptr;
-}
 
-// Null: the relation holds no column of the lake table there.
-const ColumnHistory* ColumnAt(const RelationSchema& relation, size_t position,
-                              const ColumnHistories& columns, SnapshotId snapshot) {
-  return relation.in_payload[position]
-             ? FindTopLevel(columns, snapshot, relation.columns.column(position).name)
-             : nullptr;
-}
+  // Null: the relation holds no column of the lake table there.
+  const ColumnHistory* At(const RelationSchema& relation, size_t position) const {
+    if (!relation.in_payload[position]) return nullptr;
+    const auto found = columns_.find(AsciiStrToLower(relation.columns.column(position).name));
+    return found == columns_.end() ? nullptr : found->second;
+  }
+
+ private:
+  absl::flat_hash_map<std::string, const ColumnHistory*> columns_;
+};
 
 // The snapshot whose columns the relation has: where its schema version began. Without a row for
 // that in ducklake_schema_versions, it is the last change of columns that fits.
@@ -55,11 +60,9 @@ absl::StatusOr<SnapshotId> SchemaSnapshotOf(const CommitView& lake, CommitView::
                                         }));
   if (begin.has_value()) return *begin;
   const auto fits = std::ranges::find_if(changes, [&](SnapshotId snapshot) {
+    const ColumnsByName named(columns, snapshot);
     for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
-      if (relation.in_payload[i] &&
-          FindTopLevel(columns, snapshot, relation.columns.column(i).name) == nullptr) {
-        return false;
-      }
+      if (relation.in_payload[i] && named.At(relation, i) == nullptr) return false;
     }
     return true;
   });
@@ -108,8 +111,9 @@ absl::StatusOr<std::vector<StoredTree>> StoredColumnsOf(const CommitView& lake,
   VARVE_ASSIGN_OR_RETURN(const SnapshotId schema,
                          SchemaSnapshotOf(lake, kAfter, relation, columns));
   std::set<int64_t> ids;
+  const ColumnsByName named(columns, schema);
   for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
-    const ColumnHistory* const column = ColumnAt(relation, i, columns, schema);
+    const ColumnHistory* const column = named.At(relation, i);
     if (column == nullptr) continue;
     stored.push_back({.position = i, .tree = TreeOf(columns, *column, schema, &ids)});
   }
@@ -124,8 +128,9 @@ absl::StatusOr<InlinedValues> InlinedValues::Open(const CommitView& lake, Commit
   VARVE_ASSIGN_OR_RETURN(const SnapshotId schema, SchemaSnapshotOf(lake, side, relation, columns));
   InlinedValues reader(schema, values);
   std::set<int64_t> present;
+  const ColumnsByName named(columns, schema);
   for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
-    const ColumnHistory* const column = ColumnAt(relation, i, columns, schema);
+    const ColumnHistory* const column = named.At(relation, i);
     if (column == nullptr) continue;
     std::set<int64_t> ids;
     StoredColumn stored{{.position = i, .tree = TreeOf(columns, *column, schema, &ids)}, {}};

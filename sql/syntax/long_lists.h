@@ -1,7 +1,7 @@
 // Long IN lists, whose nodes are made without the parser.
 //
-// DuckDB names the rows of a bulk change in lists of ids or ctids. Serializing such a constant in
-// libpg_query and reading it back costs more than deleting its row. So all but the first two are
+// DuckDB names the rows of a bulk change in lists of ids or ctids. Parsing such a constant
+// costs more than deleting its row. So all but the first two are
 // blanked before parsing, which keeps every location, and added to the tree afterwards. The result
 // is the tree of the whole text.
 //

@@ -1,7 +1,5 @@
 #include "sql/syntax/syntax_tree.h"
 
-#include <pg_query.h>
-
 #include <algorithm>
 #include <cstring>
 #include <exception>
@@ -17,6 +15,7 @@
 #include "sql/syntax/grammar.h"
 #include "sql/syntax/long_lists.h"
 #include "sql/syntax/message_walk.h"
+#include "sql/syntax/parser_call.h"
 #include "sql/syntax/tree_templates.h"
 #include "sql/values/sql_error.h"
 
@@ -32,12 +31,6 @@ int32_t CharactersIn(std::string_view text, size_t bytes) {
   }));
 }
 
-struct ParseResultDeleter {
-  void operator()(PgQueryProtobufParseResult* result) const {
-    pg_query_free_protobuf_parse_result(*result);
-  }
-};
-
 // The root of a tree, with the memory of all its nodes.
 struct OwningRoot : PgQuery__ParseResult {
   Arena unpacked{{.first_chunk_bytes = 1 << 10}};
@@ -50,30 +43,23 @@ constexpr size_t kLongText = 512;
 absl::StatusOr<std::unique_ptr<OwningRoot>> ParseWhole(const std::string& text,
                                                        const SyntaxTree& tree) {
   const std::optional<std::string> masked = MaskNewerKeywords(text);
-  PgQueryProtobufParseResult result =
-      pg_query_parse_protobuf(masked.has_value() ? masked->c_str() : text.c_str());
-  const std::unique_ptr<PgQueryProtobufParseResult, ParseResultDeleter> free_result(&result);
-  if (result.error != nullptr) {
-    if (std::string_view(result.error->message).starts_with("memory exhausted")) {
+  auto root = std::make_unique<OwningRoot>();
+  ParserOutcome parsed = CallParser(masked.has_value() ? *masked : text, &root->unpacked);
+  if (parsed.error.has_value()) {
+    auto& [message, position] = *parsed.error;
+    if (message.starts_with("memory exhausted")) {
       return TooComplex("the parser's stack is exhausted");
     }
     VARVE_RETURN_IF_ERROR(CheckNumbersAreDecimal(text, tree));
-    // Counted from 1; 0: nowhere.
-    const int32_t position =
-        result.error->cursorpos > 0 ? tree.PositionOf(result.error->cursorpos - 1) : 0;
-    std::string message = result.error->message;
     if (masked.has_value()) UnmaskMessage(&message);
-    return MakeErrorAt(position, sqlstate::kSyntaxError, std::move(message));
+    return MakeErrorAt(position > 0 ? tree.PositionOf(position - 1) : 0, sqlstate::kSyntaxError,
+                       std::move(message));
   }
   if (text.size() > kLongText) VARVE_RETURN_IF_ERROR(CheckCancellation());
-  auto root = std::make_unique<OwningRoot>();
-  ProtobufCAllocator allocator = AllocatorOf(&root->unpacked);
-  const PgQuery__ParseResult* const unpacked = pg_query__parse_result__unpack(
-      &allocator, result.parse_tree.len, reinterpret_cast<const uint8_t*>(result.parse_tree.data));
-  if (unpacked == nullptr) {
+  if (parsed.tree == nullptr) {
     return MakeError(sqlstate::kOutOfMemory, "the statement's tree could not be read");
   }
-  static_cast<PgQuery__ParseResult&>(*root) = *unpacked;
+  static_cast<PgQuery__ParseResult&>(*root) = *parsed.tree;
   if (masked.has_value()) UnmaskNames(root.get());
   VARVE_RETURN_IF_ERROR(CheckHasNoNewerSyntax(*root, text, tree));
   return root;

@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "base/strings.h"
+#include "sql/syntax/message_walk.h"
 
 namespace varve::sql {
 namespace {
@@ -136,18 +137,8 @@ class TreeTemplates::Template {
   size_t AddMessage(const ProtobufCMessage& message) {
     const ProtobufCMessageDescriptor& type = *message.descriptor;
     const size_t offset = AddBytes(&message, type.sizeof_message);
-    if (&type == &pg_query__node__descriptor) {
-      // Its hundreds of fields are one union of pointers.
-      const auto& node = reinterpret_cast<const PgQuery__Node&>(message);
-      if (node.node_case != PG_QUERY__NODE__NODE__NOT_SET) AddField(message, *type.fields, offset);
-      return offset;
-    }
-    for (const ProtobufCFieldDescriptor& field : std::span(type.fields, type.n_fields)) {
-      if ((field.flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0 ||
-          LoadAt<uint32_t>(&message, field.quantifier_offset) == field.id) {
-        AddField(message, field, offset);
-      }
-    }
+    ForEachField(message,
+                 [&](const ProtobufCFieldDescriptor& field) { AddField(message, field, offset); });
     if (&type == &pg_query__a__const__descriptor) {
       NoteConstant(reinterpret_cast<const PgQuery__AConst&>(message), offset);
     } else if (&type == &pg_query__range_var__descriptor) {

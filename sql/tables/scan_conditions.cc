@@ -578,8 +578,10 @@ std::string TextOfTerm(const Term& term, const ResultColumn& column) {
                                              " >= ", " is null", " is not null", " in "};
   const PgTypeInfo* const type = FindPgType(column.type.oid);
   const bool is_number = type != nullptr && type->category == 'N';
+  constexpr size_t kMostShownConstants = 20;
+  const size_t shown = std::min(term.constants.size(), kMostShownConstants);
   std::string constants;
-  for (const Datum& constant : term.constants.values()) {
+  for (const Datum& constant : term.constants.values().first(shown)) {
     std::string text;
     if (!constant.is_null()) AppendValueText(column.type, constant, FormatSettings(), &text);
     StrAppend(&constants, constants.empty() ? "" : ", ",
@@ -587,6 +589,8 @@ std::string TextOfTerm(const Term& term, const ResultColumn& column) {
               : is_number        ? text
                                  : QuoteSqlString(text));
   }
+  if (shown < term.constants.size())
+    StrAppend(&constants, " and ", term.constants.size() - shown, " more");
   const bool is_list = term.op == Comparison::kIn;
   return StrCat(column.name, kOperators[static_cast<size_t>(term.op)], is_list ? "(" : "",
                 constants, is_list ? ")" : "");

@@ -134,6 +134,17 @@ TEST_F(DefinitionsTest, ExplainTellsOfEveryRelationOfAJoin) {
   EXPECT_THAT(lines, Contains("  Scan of ducklake_table at snapshot 1"));
 }
 
+TEST_F(DefinitionsTest, ExplainShortensALongList) {
+  MakeSnapshots();
+  std::string first = "1";
+  for (int id = 2; id <= 20; ++id) StrAppend(&first, ", ", id);
+  const std::string query = "EXPLAIN SELECT * FROM ducklake_table_stats WHERE table_id IN (";
+  EXPECT_THAT(Run(StrCat(query, first, ")")),
+              Contains(StrCat("  conditions: table_id in (", first, ")")));
+  EXPECT_THAT(Run(StrCat(query, first, ", 21, 22)")),
+              Contains(StrCat("  conditions: table_id in (", first, " and 2 more)")));
+}
+
 TEST_F(DefinitionsTest, ConditionsReachTheTablesBehindViewsAndJoins) {
   MakeSnapshots();
   Run("CREATE VIEW statistics AS SELECT t.table_name, s.* FROM ducklake_table_stats s LEFT JOIN "
