@@ -40,16 +40,17 @@ absl::StatusOr<std::set<int64_t>> FindUnknownBounds(const CommitView& lake, int6
   const IsShownFunction is_shown = [](SnapshotInterval) { return true; };
   TableCensus census(&lake, kStoredSide, table, &columns, &is_shown);
   std::set<int64_t> unknown;
+  std::set<int64_t> deciding;
   for (const int64_t id : unbounded) {
     const auto column = columns.find(id);
     if (column == columns.end()) continue;
     VARVE_ASSIGN_OR_RETURN(const bool is_incomplete,
                            LacksExtraStatistics(lake, table, column->second));
     if (is_incomplete) unknown.insert(id);
-    if (!column->second.order().has_value() || !column->second.decides_filters()) continue;
-    VARVE_ASSIGN_OR_RETURN(const bool has_values, census.HasValues(column->second));
-    if (has_values) unknown.insert(id);
+    if (column->second.order().has_value() && column->second.decides_filters()) deciding.insert(id);
   }
+  VARVE_ASSIGN_OR_RETURN(std::set<int64_t> with_values, census.WithValues(deciding));
+  unknown.merge(with_values);
   return unknown;
 }
 

@@ -8,15 +8,19 @@ namespace varve {
 namespace {
 
 constexpr size_t kPointReadsFirst = 64;
+// Each commit to a table overwrites these rows, so the cache has them, and an iterator would have
+// to pass their old values.
+constexpr size_t kPointReadsOfColumnStats = 1024;
 constexpr size_t kStepsPerSeek = 16;  // these cost about the same
 // A miss must not walk through all that a bulk change has deleted.
 constexpr uint64_t kMostTombstonesSkipped = 32;
 
 }  // namespace
 
-bool VersionSeeker::Advance(Family family, Lane* lane) {
-  if (++lane->lookups <= kPointReadsFirst) return false;
+bool VersionSeeker::Advance(Family family, RelationId relation, Lane* lane) {
   if (lane->it == nullptr) {
+    const size_t most = relation == kTableColumnStats ? kPointReadsOfColumnStats : kPointReadsFirst;
+    if (++lane->lookups <= most) return false;
     rocksdb::ReadOptions options = rows_.read_options();
     options.max_skippable_internal_keys = kMostTombstonesSkipped;
     options.fill_cache = order_ == Order::kAny;
@@ -35,9 +39,10 @@ bool VersionSeeker::Advance(Family family, Lane* lane) {
   return it.status().ok();
 }
 
-absl::StatusOr<std::optional<std::string_view>> VersionSeeker::Lookup(Family family) {
+absl::StatusOr<std::optional<std::string_view>> VersionSeeker::Lookup(Family family,
+                                                                      RelationId relation) {
   Lane& lane = family == Family::kLive ? live_ : ended_;
-  lane.has_answered = Advance(family, &lane);
+  lane.has_answered = Advance(family, relation, &lane);
   if (lane.has_answered) {
     if (!lane.it->Valid() || ToView(lane.it->key()) != key_) return std::nullopt;
     return ToView(lane.it->value());
@@ -70,7 +75,7 @@ absl::StatusOr<const StoredVersion*> VersionSeeker::FindIn(Family family,
   AppendRelationPrefix(relation.id, &key_);
   key_.append(handle);
   if (!is_live) PutBigEndian(&key_, begin);
-  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string_view> value, Lookup(family));
+  VARVE_ASSIGN_OR_RETURN(const std::optional<std::string_view> value, Lookup(family, relation.id));
   if (!value.has_value()) return nullptr;
   if (!(is_live ? ParseLive : ParseEnded)(key_, *value, &version_)) {
     return MalformedPair(relation, key_);
@@ -86,7 +91,7 @@ absl::StatusOr<const StoredVersion*> VersionSeeker::FindIn(Family family,
 absl::StatusOr<std::optional<std::string_view>> VersionSeeker::HandleOfId(RelationId relation,
                                                                           int64_t id) {
   key_ = IndexKey(relation, id);
-  return Lookup(Family::kLive);
+  return Lookup(Family::kLive, relation);
 }
 
 }  // namespace varve

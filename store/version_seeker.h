@@ -55,9 +55,9 @@ class VersionSeeker {
   };
 
   // The value under key_.
-  absl::StatusOr<std::optional<std::string_view>> Lookup(Family family);
+  absl::StatusOr<std::optional<std::string_view>> Lookup(Family family, RelationId relation);
   // Moves the lane to the first key at or after key_. false: it has to be a point read.
-  bool Advance(Family family, Lane* lane);
+  bool Advance(Family family, RelationId relation, Lane* lane);
 
   const StoreSnapshot& rows_;
   const Order order_;

@@ -244,21 +244,27 @@ std::set<int64_t> TableCorrector::ColumnsToScan(const TableChange& change,
   return columns;
 }
 
-absl::StatusOr<PossibleValues> TableCorrector::OldAndAdded(const Row& before,
-                                                           const ColumnValues& added,
-                                                           StatisticsAuthor author) {
-  const ColumnHistory& column = added.column();
-  PossibleValues needed = AllowedBy(before, added.retained().order());
-  // Without bounds, a column has either unknown values or only NULLs. Clients assume the second,
-  // and write the bounds of the rows that they add.
-  if (!needed.has_bounds() && needed.order().has_value() &&
-      (AllowedBy(stored_.columns.at(column.id), needed.order()).has_bounds() ||
-       (!ComputesBounds(author) && added.retained().has_bounds()))) {
-    VARVE_ASSIGN_OR_RETURN(const bool had_values, census_before_.HasValues(column));
-    if (!had_values) needed.RemoveValues();
+// Without bounds, a column has either unknown values or only NULLs. Clients assume the second, and
+// write the bounds of the rows that they add.
+absl::StatusOr<std::set<int64_t>> TableCorrector::FindFirstValues(const TableChange& change,
+                                                                  const Stored& before,
+                                                                  StatisticsAuthor author) {
+  std::set<int64_t> columns;
+  for (const auto& [id, added] : change.added) {
+    const std::optional<Type>& order = added.retained().order();
+    const auto row = stored_.columns.find(id);
+    if (scanned_.contains(id) || row == stored_.columns.end() || !order.has_value() ||
+        AllowedBy(before.columns.at(id), order).has_bounds()) {
+      continue;
+    }
+    if (AllowedBy(row->second, order).has_bounds() ||
+        (!ComputesBounds(author) && added.retained().has_bounds())) {
+      columns.insert(id);
+    }
   }
-  needed.Add(added.retained());
-  return needed;
+  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> had_values, census_before_.WithValues(columns));
+  for (const int64_t id : had_values) columns.erase(id);
+  return columns;
 }
 
 Row TableCorrector::Covering(const ColumnValues& values, const PossibleValues& needed,
@@ -373,8 +379,8 @@ absl::Status TableCorrector::ForgetUnorderedBounds(const ColumnHistory& column,
       (is_same || !change.removes_files)) {
     return absl::OkStatus();
   }
-  VARVE_ASSIGN_OR_RETURN(const bool had_values, census_before_.HasValues(column));
-  if (!had_values) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const auto had_values, census_before_.WithValues({column.id}));
+  if (had_values.empty()) return absl::OkStatus();
   for (const size_t position : {kMin, kMax, kMinIsExact, kMaxIsExact})
     after->Set(position, Datum());
   return absl::OkStatus();
@@ -391,6 +397,7 @@ absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, co
   to_scan.insert(regaining.begin(), regaining.end());
   VARVE_RETURN_IF_ERROR(Scan(to_scan));
   for (const int64_t id : regaining) AddColumn(scanned_.at(id));
+  VARVE_ASSIGN_OR_RETURN(const auto were_all_null, FindFirstValues(change, before, author));
   const bool is_client = ComputesBounds(author);
   bool keeps_exact = author != StatisticsAuthor::kLibrary;
   for (const auto& [id, added] : change.added) {
@@ -401,7 +408,9 @@ absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, co
     const auto old = before.columns.find(id);
     PossibleValues needed = values.retained();
     if (scanned == scanned_.end()) {
-      VARVE_ASSIGN_OR_RETURN(needed, OldAndAdded(old->second, added, author));
+      needed = AllowedBy(old->second, added.retained().order());
+      if (were_all_null.contains(id)) needed.RemoveValues();
+      needed.Add(added.retained());
     }
     Row after = Covering(values, needed, /*fills_unknown=*/!is_client);
     if (old != before.columns.end()) {

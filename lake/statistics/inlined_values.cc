@@ -4,6 +4,7 @@
 #include <cassert>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "base/status.h"
@@ -14,27 +15,47 @@
 namespace varve {
 namespace {
 
-// The top-level columns of a table at a snapshot.
-class ColumnsByName {
+// The columns of a table at a snapshot.
+class SchemaAtSnapshot {
  public:
-  ColumnsByName(const ColumnHistories& columns, SnapshotId snapshot) {
-    columns_.reserve(columns.size());
+  SchemaAtSnapshot(const ColumnHistories& columns, SnapshotId snapshot) : snapshot_(snapshot) {
+    top_level_.reserve(columns.size());
     for (const auto& [id, column] : columns) {
       const ColumnHistory::Version* const version = column.At(snapshot);
-      if (!column.parent.has_value() && version != nullptr)
-        columns_.try_emplace(AsciiStrToLower(version->name), &column);
+      if (version == nullptr) continue;
+      if (column.parent.has_value()) {
+        fields_[*column.parent].push_back(&column);
+      } else {
+        top_level_.try_emplace(AsciiStrToLower(version->name), &column);
+      }
     }
   }
 
   // Null: the relation holds no column of the lake table there.
-  const ColumnHistory* At(const RelationSchema& relation, size_t position) const {
+  const ColumnHistory* ColumnAt(const RelationSchema& relation, size_t position) const {
     if (!relation.in_payload[position]) return nullptr;
-    const auto found = columns_.find(AsciiStrToLower(relation.columns.column(position).name));
-    return found == columns_.end() ? nullptr : found->second;
+    const auto found = top_level_.find(AsciiStrToLower(relation.columns.column(position).name));
+    return found == top_level_.end() ? nullptr : found->second;
+  }
+
+  // A column has one parent, so no cycle leads down from a top-level column.
+  ColumnTree TreeOf(const ColumnHistory& column, std::set<int64_t>* ids) const {
+    const ColumnHistory::Version& version = *column.At(snapshot_);
+    ColumnTree tree{.id = column.id, .name = version.name, .type = version.type};
+    ids->insert(column.id);
+    if (version.type == "struct") tree.kind = ColumnTree::Kind::kStruct;
+    if (version.type == "list") tree.kind = ColumnTree::Kind::kList;
+    if (version.type == "map") tree.kind = ColumnTree::Kind::kMap;
+    const auto fields = fields_.find(column.id);
+    if (tree.kind == ColumnTree::Kind::kLeaf || fields == fields_.end()) return tree;
+    for (const ColumnHistory* field : fields->second) tree.fields.push_back(TreeOf(*field, ids));
+    return tree;
   }
 
  private:
-  absl::flat_hash_map<std::string, const ColumnHistory*> columns_;
+  const SnapshotId snapshot_;
+  absl::flat_hash_map<std::string, const ColumnHistory*> top_level_;        // by name in lower case
+  absl::flat_hash_map<int64_t, std::vector<const ColumnHistory*>> fields_;  // by parent
 };
 
 // The snapshot whose columns the relation has: where its schema version began. Without a row for
@@ -60,31 +81,13 @@ absl::StatusOr<SnapshotId> SchemaSnapshotOf(const CommitView& lake, CommitView::
                                         }));
   if (begin.has_value()) return *begin;
   const auto fits = std::ranges::find_if(changes, [&](SnapshotId snapshot) {
-    const ColumnsByName named(columns, snapshot);
+    const SchemaAtSnapshot shown(columns, snapshot);
     for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
-      if (relation.in_payload[i] && named.At(relation, i) == nullptr) return false;
+      if (relation.in_payload[i] && shown.ColumnAt(relation, i) == nullptr) return false;
     }
     return true;
   });
   return fits == changes.end() ? *changes.rbegin() : *fits;
-}
-
-// A column has one parent, so no cycle leads down from a top-level column.
-ColumnTree TreeOf(const ColumnHistories& columns, const ColumnHistory& column, SnapshotId snapshot,
-                  std::set<int64_t>* ids) {
-  const ColumnHistory::Version& version = *column.At(snapshot);
-  ColumnTree tree{.id = column.id, .name = version.name, .type = version.type};
-  ids->insert(column.id);
-  if (version.type == "struct") tree.kind = ColumnTree::Kind::kStruct;
-  if (version.type == "list") tree.kind = ColumnTree::Kind::kList;
-  if (version.type == "map") tree.kind = ColumnTree::Kind::kMap;
-  if (tree.kind == ColumnTree::Kind::kLeaf) return tree;
-  for (const auto& [id, field] : columns) {
-    if (field.parent == column.id && field.At(snapshot) != nullptr) {
-      tree.fields.push_back(TreeOf(columns, field, snapshot, ids));
-    }
-  }
-  return tree;
 }
 
 }  // namespace
@@ -111,11 +114,11 @@ absl::StatusOr<std::vector<StoredTree>> StoredColumnsOf(const CommitView& lake,
   VARVE_ASSIGN_OR_RETURN(const SnapshotId schema,
                          SchemaSnapshotOf(lake, kAfter, relation, columns));
   std::set<int64_t> ids;
-  const ColumnsByName named(columns, schema);
+  const SchemaAtSnapshot shown(columns, schema);
   for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
-    const ColumnHistory* const column = named.At(relation, i);
+    const ColumnHistory* const column = shown.ColumnAt(relation, i);
     if (column == nullptr) continue;
-    stored.push_back({.position = i, .tree = TreeOf(columns, *column, schema, &ids)});
+    stored.push_back({.position = i, .tree = shown.TreeOf(*column, &ids)});
   }
   return stored;
 }
@@ -128,12 +131,12 @@ absl::StatusOr<InlinedValues> InlinedValues::Open(const CommitView& lake, Commit
   VARVE_ASSIGN_OR_RETURN(const SnapshotId schema, SchemaSnapshotOf(lake, side, relation, columns));
   InlinedValues reader(schema, values);
   std::set<int64_t> present;
-  const ColumnsByName named(columns, schema);
+  const SchemaAtSnapshot shown(columns, schema);
   for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
-    const ColumnHistory* const column = named.At(relation, i);
+    const ColumnHistory* const column = shown.ColumnAt(relation, i);
     if (column == nullptr) continue;
     std::set<int64_t> ids;
-    StoredColumn stored{{.position = i, .tree = TreeOf(columns, *column, schema, &ids)}, {}};
+    StoredColumn stored{{.position = i, .tree = shown.TreeOf(*column, &ids)}, {}};
     for (const int64_t id : ids) {
       if (const auto leaf = values->find(id); leaf != values->end()) {
         stored.leaves.push_back(&leaf->second);

@@ -158,20 +158,30 @@ absl::Status TableCensus::Collect(ValuesByColumn* values) {
   return CollectInlined(values, [] { return false; });
 }
 
-absl::StatusOr<bool> TableCensus::HasValues(const ColumnHistory& column) {
-  // A file that no snapshot shows any more may count: that only leaves bounds unknown.
-  VARVE_ASSIGN_OR_RETURN(const bool is_in_file,
-                         lake_.AnyRow(side_, kFileColumnStats, {table_, column.id},
-                                      VersionSet::kLive, [](const VisitedRow& statistics) {
-                                        return statistics.Int(file_stats::kValueCount) > 0;
-                                      }));
-  if (is_in_file) return true;
+absl::StatusOr<std::set<int64_t>> TableCensus::WithValues(const std::set<int64_t>& columns) {
   ValuesByColumn values;
-  ColumnValues& of_column = values.try_emplace(column.id, &column, &is_shown_).first->second;
-  const auto has_values = [&] { return of_column.retained().has_values(); };
-  VARVE_RETURN_IF_ERROR(CollectInlined(&values, has_values));
-  if (!has_values()) VARVE_RETURN_IF_ERROR(CollectFiles(&of_column));
-  return has_values();
+  for (const int64_t id : columns) {
+    // A file that no snapshot shows any more may count: that only leaves bounds unknown.
+    VARVE_ASSIGN_OR_RETURN(const bool is_in_file,
+                           lake_.AnyRow(side_, kFileColumnStats, {table_, id}, VersionSet::kLive,
+                                        [](const VisitedRow& statistics) {
+                                          return statistics.Int(file_stats::kValueCount) > 0;
+                                        }));
+    if (!is_in_file) values.try_emplace(id, &columns_.at(id), &is_shown_);
+  }
+  if (values.empty()) return columns;
+  auto first_without = values.begin();
+  VARVE_RETURN_IF_ERROR(CollectInlined(&values, [&] {
+    while (first_without != values.end() && first_without->second.retained().has_values())
+      ++first_without;
+    return first_without == values.end();
+  }));
+  std::set<int64_t> found = columns;
+  for (auto& [id, column] : values) {
+    if (!column.retained().has_values()) VARVE_RETURN_IF_ERROR(CollectFiles(&column));
+    if (!column.retained().has_values()) found.erase(id);
+  }
+  return found;
 }
 
 }  // namespace varve

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -38,8 +39,8 @@ class TableCensus {
   absl::StatusOr<TableCounts> CountLive() const;
   // Adds every row to each of the columns.
   absl::Status Collect(ValuesByColumn* values);
-  // Whether the column may hold anything but NULL. Stops at the first row that does.
-  absl::StatusOr<bool> HasValues(const ColumnHistory& column);
+  // Those of the columns that may hold anything but NULL. Stops as soon as all do.
+  absl::StatusOr<std::set<int64_t>> WithValues(const std::set<int64_t>& columns);
 
  private:
   absl::Status LoadFiles();

@@ -52,9 +52,9 @@ class TableCorrector {
   // Notes the retyped columns as scanned whose correction does not depend on their rows.
   void SettleWidenedColumns(const TableChange& change);
   std::set<int64_t> ColumnsToScan(const TableChange& change, const Stored& before) const;
-  // What the column held before the commit, by its statistics then, and what the commit adds.
-  absl::StatusOr<PossibleValues> OldAndAdded(const Row& before, const ColumnValues& added,
-                                             StatisticsAuthor author);
+  // The columns that get bounds and had only NULLs before the commit, other than scanned ones.
+  absl::StatusOr<std::set<int64_t>> FindFirstValues(const TableChange& change, const Stored& before,
+                                                    StatisticsAuthor author);
   // Returns whether the bounds are exact if they were before and no row was lost.
   absl::StatusOr<bool> CorrectBounds(const TableChange& change, const Stored& before,
                                      StatisticsAuthor author);

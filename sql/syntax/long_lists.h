@@ -1,9 +1,8 @@
 // Long IN lists, whose nodes are made without the parser.
 //
-// DuckDB names the rows of a bulk change in lists of ids or ctids. Parsing such a constant
-// costs more than deleting its row. So all but the first two are
-// blanked before parsing, which keeps every location, and added to the tree afterwards. The result
-// is the tree of the whole text.
+// DuckDB names the rows of a bulk change in lists of ids or ctids. To spare the parser these
+// constants, all but the first two are blanked before parsing, which keeps every location, and
+// added to the tree afterwards. The result is the tree of the whole text.
 //
 // Thread-safety: free functions. Ownership: a LongList borrows the text.
 #pragma once

@@ -1,9 +1,9 @@
 // Calls libpg_query, and takes its tree without serializing it.
 //
 // The library builds the structs that we use, packs them, and frees them. Packing and unpacking
-// take several times as long as parsing, since protobuf-c visits each of a node's hundreds of possible
-// fields. So this file interposes the two functions by which the shared library packs a tree, and
-// copies it there. Where the library is linked so that it does not call them, the tree is unpacked.
+// take several times as long as parsing, since protobuf-c visits each of a node's hundreds of
+// possible fields. So this file interposes the two functions by which the shared library packs a
+// tree, and copies it there. A library that is linked so as to call its own still works, slower.
 //
 // Thread-safety: any thread. Ownership: the tree lies in the caller's arena.
 #pragma once

@@ -23,12 +23,20 @@ namespace varve::sql {
 
 namespace {
 
+bool BeginsCharacter(char c) {
+  return (static_cast<unsigned char>(c) & 0xC0) != 0x80;  // continuation bytes of UTF-8
+}
+
 // How many characters `bytes` bytes of a text are.
 int32_t CharactersIn(std::string_view text, size_t bytes) {
-  const std::string_view part = text.substr(0, bytes);
-  return static_cast<int32_t>(std::count_if(part.begin(), part.end(), [](char c) {
-    return (static_cast<unsigned char>(c) & 0xC0) != 0x80;  // continuation bytes of UTF-8
-  }));
+  return static_cast<int32_t>(std::ranges::count_if(text.substr(0, bytes), BeginsCharacter));
+}
+
+// Where the character with this number begins, counted from 0.
+int32_t OffsetOfCharacter(std::string_view text, int characters) {
+  const auto* const found =
+      std::ranges::find_if(text, [&](char c) { return BeginsCharacter(c) && characters-- == 0; });
+  return static_cast<int32_t>(found - text.begin());
 }
 
 // The root of a tree, with the memory of all its nodes.
@@ -52,8 +60,8 @@ absl::StatusOr<std::unique_ptr<OwningRoot>> ParseWhole(const std::string& text,
     }
     VARVE_RETURN_IF_ERROR(CheckNumbersAreDecimal(text, tree));
     if (masked.has_value()) UnmaskMessage(&message);
-    return MakeErrorAt(position > 0 ? tree.PositionOf(position - 1) : 0, sqlstate::kSyntaxError,
-                       std::move(message));
+    return MakeErrorAt(position > 0 ? tree.PositionOf(OffsetOfCharacter(text, position - 1)) : 0,
+                       sqlstate::kSyntaxError, std::move(message));
   }
   if (text.size() > kLongText) VARVE_RETURN_IF_ERROR(CheckCancellation());
   if (parsed.tree == nullptr) {

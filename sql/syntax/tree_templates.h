@@ -1,8 +1,8 @@
 // Parse trees that are kept for texts which differ only in their constants.
 //
 // A client sends the same few statements with ever new ids, and a copy takes far less time than
-// parsing. A template is a tree in one block of memory, with the
-// places in its text that may change: numbers, plain strings, and digits in the names of tables.
+// parsing. A template is a tree in one block of memory, with the places in its text that may
+// change: numbers, plain strings, and digits in the names of tables.
 // Only texts of the same length match, so that every location in the tree stays right. The copy
 // equals the tree that the parser would make.
 //

@@ -1,5 +1,7 @@
 """Every build reads PostgreSQL 15's grammar, whichever libpg_query it has."""
 
+import psycopg2.errors
+
 from tests.server.effects.fixture import ServerTest
 
 # Of PostgreSQL 16 and 17.
@@ -75,3 +77,10 @@ class GrammarTest(ServerTest):
         for word in ("json", "JSON"):
             self.assertEqual(self.sql(f"SELECT b IS {word} FROM t"), "42601")
             self.assertEqual(self.sql.error[0], f'syntax error at or near "{word}"')
+
+    def test_a_syntax_error_has_its_position_in_characters(self):
+        rows = ", ".join(["(1, 'é')"] * 80)
+        for start in ("SELECT 'e'", "SELECT 'ééé😀'", "SELECT 'é' AS json, 'é'", f"INSERT INTO t VALUES {rows}"):
+            with self.subTest(start), self.assertRaises(psycopg2.errors.SyntaxError) as caught:
+                self.sql.connection.cursor().execute(f"{start} )")
+            self.assertEqual(int(caught.exception.diag.statement_position), len(start) + 2)
