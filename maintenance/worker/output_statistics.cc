@@ -1,14 +1,19 @@
 #include "maintenance/worker/output_statistics.h"
 
+#include <algorithm>
+#include <array>
 #include <cassert>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/ducklake_type.h"
+#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
 
@@ -16,6 +21,8 @@ namespace varve {
 namespace {
 
 constexpr size_t kLongestBound = 256;  // bytes
+// Each query parses the whole footer, and holds pages of all its leaves.
+constexpr size_t kLeavesPerQuery = 32;
 
 // A prefix. That of a text ends with a whole character.
 std::string ShortenMinimum(std::string bytes, bool is_text) {
@@ -45,28 +52,60 @@ std::optional<std::string> Spelt(std::optional<std::string> bytes, bool is_text)
   return bytes->find('\0') == std::string::npos ? bytes : std::nullopt;
 }
 
-absl::Status AddBounds(DuckDbConnection* duckdb, const std::string& type, const std::string& values,
-                       proto::FoldStatistics* statistics) {
-  const bool is_text = type != "BLOB";
-  const std::string value = type == "BOOLEAN" ? "v::INTEGER"
-                            : type == "VARCHAR" || type == "JSON"
-                                ? StrCat("left(v::VARCHAR, ", kLongestBound + 1, ")")
-                            : type == "BLOB" ? StrCat("v[1:", kLongestBound + 1, "]")
-                                             : "v";
-  const std::string_view cast = is_text ? "::VARCHAR" : "";
-  return duckdb->Query(
-      StrCat("SELECT min(", value, ")", cast, ", max(", value, ")", cast, " FROM ", values,
-             statistics->has_contains_nan() ? " WHERE NOT isnan(v)" : ""),
-      [&](std::span<const SourceValue> row) {
-        if (row[0].kind == SourceValue::Kind::kNull) return absl::OkStatus();
-        const auto min = Spelt(ShortenMinimum(std::string(row[0].text), is_text), is_text);
-        const auto max = Spelt(ShortenMaximum(std::string(row[1].text), is_text), is_text);
-        if (min.has_value() && max.has_value()) {
-          statistics->set_min(*min);
-          statistics->set_max(*max);
-        }
-        return absl::OkStatus();
-      });
+struct BoundedLeaf {
+  std::string type;
+  std::string value;  // an expression
+  proto::FoldStatistics* statistics = nullptr;
+
+  bool has_text_bounds() const { return type != "BLOB"; }
+
+  std::string ComparedValue() const {
+    if (type == "BOOLEAN") return value + "::INTEGER";
+    if (type == "BLOB") return StrCat(value, "[1:", kLongestBound + 1, "]");
+    if (type == "VARCHAR" || type == "JSON")
+      return StrCat("left(", value, "::VARCHAR, ", kLongestBound + 1, ")");
+    return statistics->has_contains_nan()
+               ? StrCat("CASE WHEN NOT isnan(", value, ") THEN ", value, " END")
+               : value;
+  }
+
+  void SetBounds(const SourceValue& least, const SourceValue& greatest) const {
+    if (least.kind == SourceValue::Kind::kNull) return;
+    const bool is_text = has_text_bounds();
+    const auto min = Spelt(ShortenMinimum(std::string(least.text), is_text), is_text);
+    const auto max = Spelt(ShortenMaximum(std::string(greatest.text), is_text), is_text);
+    if (!min.has_value() || !max.has_value()) return;
+    statistics->set_min(*min);
+    statistics->set_max(*max);
+  }
+};
+
+absl::Status AddBounds(DuckDbConnection* duckdb, std::span<const BoundedLeaf> leaves,
+                       const std::string& rows) {
+  assert(!leaves.empty());
+  std::vector<std::string> aggregates;
+  for (const BoundedLeaf& leaf : leaves) {
+    for (const std::string_view function : {"min(", "max("}) {
+      aggregates.push_back(
+          StrCat(function, leaf.ComparedValue(), leaf.has_text_bounds() ? ")::VARCHAR" : ")"));
+    }
+  }
+  return duckdb->Query(StrCat("SELECT ", StrJoin(aggregates, ", "), " FROM ", rows),
+                       [&](std::span<const SourceValue> row) {
+                         for (size_t i = 0; i < leaves.size(); ++i)
+                           leaves[i].SetBounds(row[2 * i], row[2 * i + 1]);
+                         return absl::OkStatus();
+                       });
+}
+
+// Adds the expressions of the leaves that have one value in each row of the file, by id.
+void FindScalarLeaves(const ParquetField& field, const std::string& value,
+                      std::map<int64_t, std::string>* leaves) {
+  if (field.is_collection) return;
+  if (field.fields.empty()) leaves->emplace(field.id, value);
+  for (size_t i = 0; i < field.fields.size(); ++i)
+    FindScalarLeaves(field.fields[i], StrCat("struct_extract_at(", value, ", ", i + 1, ")"),
+                     leaves);
 }
 
 }  // namespace
@@ -75,6 +114,10 @@ absl::Status AddOutputStatistics(DuckDbConnection* duckdb, const std::vector<Par
                                  const FileCensus& census, std::set<int64_t> unbounded,
                                  proto::FoldOutput* output) {
   assert(output->data().rows() == census.rows);
+  std::map<int64_t, std::string> scalars;
+  for (const ParquetField& column : columns)
+    FindScalarLeaves(column, QuoteSqlName(column.name), &scalars);
+  std::vector<BoundedLeaf> pending;
   const auto add = [&](const ParquetField& field, const std::string& values) {
     if (unbounded.contains(field.id)) {
       for (const ParquetField& inner : field.fields) unbounded.insert(inner.id);
@@ -96,10 +139,19 @@ absl::Status AddOutputStatistics(DuckDbConnection* duckdb, const std::vector<Par
     if (unbounded.contains(field.id)) return absl::OkStatus();
     if (type == "FLOAT" || type == "DOUBLE") statistics.set_contains_nan(leaf.has_nan);
     if (leaf.values == 0 || type == "INTERVAL" || type == "TIMETZ") return absl::OkStatus();
-    return AddBounds(duckdb, type, values, &statistics);
+    const auto scalar = scalars.find(field.id);
+    if (scalar == scalars.end())
+      return AddBounds(duckdb, std::array{BoundedLeaf{type, "v", &statistics}}, values);
+    pending.push_back({type, scalar->second, &statistics});
+    return absl::OkStatus();
   };
   for (const ParquetField& column : columns) {
     VARVE_RETURN_IF_ERROR(ForEachField(column, output->data_name(), add));
+  }
+  for (std::span<const BoundedLeaf> rest = pending; !rest.empty();) {
+    const size_t count = std::min(rest.size(), kLeavesPerQuery);
+    VARVE_RETURN_IF_ERROR(AddBounds(duckdb, rest.first(count), ReadParquet({output->data_name()})));
+    rest = rest.subspan(count);
   }
   return absl::OkStatus();
 }

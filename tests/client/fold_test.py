@@ -175,6 +175,23 @@ class ColumnsTest(FoldCase):
         self.assertEqual(self.query("SELECT column_id, value_count, max_value FROM ducklake_file_column_stats "
                                     "ORDER BY 1"), [(1, 40, "19"), (3, 40, None)])
 
+    def test_each_leaf_of_a_wide_table_gets_its_own_bounds(self):
+        kinds = [("{0} + i", [("{0}", "{1}")]),
+                 ("if(i = 7, 'nan'::DOUBLE, {0} + i)", [("{0}.0", "{1}.0")]),
+                 ("'nan'::DOUBLE", [(None, None)]),
+                 ("[{0} + i]", [("{0}", "{1}")]),
+                 ("NULL::INT", [(None, None)]),
+                 ("if(i = 7, NULL, {{a: 'x' || {0} + i, b: {{c: -{0} - i}}}})", [("x{0}", "x{1}"), ("-{1}", "-{0}")])]
+        columns, expected = [], []
+        for least, (value, leaves) in zip(range(1000, 9999, 100), kinds * 14):
+            columns.append(f"{value.format(least)} AS c{least}")
+            expected += [tuple(bound and bound.format(least, least + 39) for bound in leaf) for leaf in leaves]
+        rows = f"SELECT {', '.join(columns)} FROM range"
+        self.duck.sql(f"CREATE TABLE t AS {rows}(20) r(i); INSERT INTO t {rows}(20, 40) r(i)")
+        self.apply()
+        self.assertEqual(self.query("SELECT min_value, max_value FROM ducklake_file_column_stats ORDER BY column_id"),
+                         expected)
+
     def test_an_inlined_nan_keeps_its_sign(self):
         self.duck.sql("CREATE TABLE t (d DOUBLE, f FLOAT); INSERT INTO t VALUES ('-nan', 'nan'), ('nan', '-nan')")
         signs = "SELECT signbit(d), signbit(f) FROM t ORDER BY rowid"
