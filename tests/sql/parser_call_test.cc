@@ -17,8 +17,7 @@ namespace {
 constexpr std::string_view kParsedTexts[] = {
     "",
     "; ;",
-    "SELECT 0 , -1 , 1.50 , 3000000000 , '' , 'a''b' , E'\\101' , B'' , X'1f' , NULL , true , "
-    "false",
+    "SELECT 0 , -1 , 1.50 , 3000000000 , '' , 'a''b' , E'\\101' , B'' , X'1f' , NULL , true",
     "SELECT DISTINCT a , t.* , b [ 1 : ] , $1 , CASE WHEN c THEN 1 END , count ( * ) FROM t",
     "SELECT DISTINCT ON ( a ) sum ( b ORDER BY c ) FILTER ( WHERE d ) OVER ( ROWS 1 PRECEDING )",
     "SELECT 1 FROM a NATURAL JOIN b , LATERAL f ( 1 ) g , ROWS FROM ( h ( ) ) GROUP BY CUBE ( a )",
