@@ -1,3 +1,6 @@
+#include "base/utf8.h"
+
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 
@@ -38,6 +41,15 @@ Utf8Lead LeadOf(uint8_t byte) {
 }
 
 }  // namespace
+
+size_t CountCharacters(std::string_view text) {
+  return text.size() - std::ranges::count_if(text, IsUtf8Continuation);
+}
+
+size_t OffsetOfCharacter(std::string_view text, size_t number) {
+  const auto is_wanted = [&](char byte) { return !IsUtf8Continuation(byte) && number-- == 0; };
+  return std::ranges::find_if(text, is_wanted) - text.begin();
+}
 
 bool IsValidUtf8(std::string_view text) {
   size_t at = 0;

@@ -122,7 +122,7 @@ class Conversation {
   absl::Duration idle_timeout() const { return absl::Milliseconds(idle_timeout_.load()); }
 
  private:
-  // --- Taking messages (conversation.cc) ---
+  // --- Taking messages (incoming_messages.cc) ---
   // nullopt: it goes on.
   std::optional<Step> TakeMessage(InputBuffer* in);
   std::optional<Step> TakeCopyData(InputBuffer* in);

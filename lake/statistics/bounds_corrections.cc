@@ -246,25 +246,26 @@ std::set<int64_t> TableCorrector::ColumnsToScan(const TableChange& change,
 
 // Without bounds, a column has either unknown values or only NULLs. Clients assume the second, and
 // write the bounds of the rows that they add.
-absl::StatusOr<std::set<int64_t>> TableCorrector::FindFirstValues(const TableChange& change,
-                                                                  const Stored& before,
-                                                                  StatisticsAuthor author) {
-  std::set<int64_t> columns;
+absl::StatusOr<std::map<int64_t, PossibleValues>> TableCorrector::FindFormerValues(
+    const TableChange& change, const Stored& before, StatisticsAuthor author) {
+  std::map<int64_t, PossibleValues> former;
+  std::set<int64_t> get_bounds;
   for (const auto& [id, added] : change.added) {
     const std::optional<Type>& order = added.retained().order();
     const auto row = stored_.columns.find(id);
-    if (scanned_.contains(id) || row == stored_.columns.end() || !order.has_value() ||
-        AllowedBy(before.columns.at(id), order).has_bounds()) {
-      continue;
-    }
+    if (scanned_.contains(id) || row == stored_.columns.end()) continue;
+    const auto old = former.emplace_hint(former.end(), id, AllowedBy(before.columns.at(id), order));
+    if (!order.has_value() || old->second.has_bounds()) continue;
     if (AllowedBy(row->second, order).has_bounds() ||
         (!ComputesBounds(author) && added.retained().has_bounds())) {
-      columns.insert(id);
+      get_bounds.insert(id);
     }
   }
-  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> had_values, census_before_.WithValues(columns));
-  for (const int64_t id : had_values) columns.erase(id);
-  return columns;
+  VARVE_ASSIGN_OR_RETURN(const auto had_values, census_before_.WithValues(get_bounds));
+  for (const int64_t id : get_bounds) {
+    if (!had_values.contains(id)) former.at(id).RemoveValues();
+  }
+  return former;
 }
 
 Row TableCorrector::Covering(const ColumnValues& values, const PossibleValues& needed,
@@ -397,7 +398,7 @@ absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, co
   to_scan.insert(regaining.begin(), regaining.end());
   VARVE_RETURN_IF_ERROR(Scan(to_scan));
   for (const int64_t id : regaining) AddColumn(scanned_.at(id));
-  VARVE_ASSIGN_OR_RETURN(const auto were_all_null, FindFirstValues(change, before, author));
+  VARVE_ASSIGN_OR_RETURN(auto former, FindFormerValues(change, before, author));
   const bool is_client = ComputesBounds(author);
   bool keeps_exact = author != StatisticsAuthor::kLibrary;
   for (const auto& [id, added] : change.added) {
@@ -406,12 +407,8 @@ absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, co
     CorrectFiles(values);
     if (!KeepRowIfAllowed(values)) continue;
     const auto old = before.columns.find(id);
-    PossibleValues needed = values.retained();
-    if (scanned == scanned_.end()) {
-      needed = AllowedBy(old->second, added.retained().order());
-      if (were_all_null.contains(id)) needed.RemoveValues();
-      needed.Add(added.retained());
-    }
+    if (scanned == scanned_.end()) former.at(id).Add(added.retained());
+    const PossibleValues& needed = scanned == scanned_.end() ? former.at(id) : values.retained();
     Row after = Covering(values, needed, /*fills_unknown=*/!is_client);
     if (old != before.columns.end()) {
       KeepExtraStatistics(values.column(), old->second, is_client && !change.removes_files, &after);

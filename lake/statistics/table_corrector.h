@@ -52,9 +52,10 @@ class TableCorrector {
   // Notes the retyped columns as scanned whose correction does not depend on their rows.
   void SettleWidenedColumns(const TableChange& change);
   std::set<int64_t> ColumnsToScan(const TableChange& change, const Stored& before) const;
-  // The columns that get bounds and had only NULLs before the commit, other than scanned ones.
-  absl::StatusOr<std::set<int64_t>> FindFirstValues(const TableChange& change, const Stored& before,
-                                                    StatisticsAuthor author);
+  // What the columns with statistics may have held before the commit, other than scanned ones.
+  absl::StatusOr<std::map<int64_t, PossibleValues>> FindFormerValues(const TableChange& change,
+                                                                     const Stored& before,
+                                                                     StatisticsAuthor author);
   // Returns whether the bounds are exact if they were before and no row was lost.
   absl::StatusOr<bool> CorrectBounds(const TableChange& change, const Stored& before,
                                      StatisticsAuthor author);

@@ -85,10 +85,10 @@ bool HasCopiedTree() {
 
 }  // namespace
 
-ParserOutcome CallParser(const std::string& text, Arena* memory) {
+ParserOutcome CallParser(const std::string& text, Arena* memory, TreeTransfer preferred) {
   assert(memory != nullptr && active_copier == nullptr);
   TreeCopier copier(memory);
-  active_copier = &copier;
+  if (preferred == TreeTransfer::kCopy) active_copier = &copier;
   const PgQueryProtobufParseResult result = pg_query_parse_protobuf(text.c_str());
   active_copier = nullptr;
   const absl::Cleanup free_result = [&] { pg_query_free_protobuf_parse_result(result); };
@@ -99,7 +99,7 @@ ParserOutcome CallParser(const std::string& text, Arena* memory) {
   ProtobufCAllocator allocator = AllocatorOf(memory);
   const auto* const bytes = reinterpret_cast<const uint8_t*>(result.parse_tree.data);
   return {.tree = pg_query__parse_result__unpack(&allocator, result.parse_tree.len, bytes),
-          .was_serialized = true};
+          .transfer = TreeTransfer::kSerialize};
 }
 
 }  // namespace varve::sql

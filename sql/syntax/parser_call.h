@@ -10,12 +10,15 @@
 
 #include <pg_query/pg_query.pb-c.h>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
 #include "base/arena.h"
 
 namespace varve::sql {
+
+enum class TreeTransfer : uint8_t { kCopy, kSerialize };
 
 struct ParserOutcome {
   struct Error {
@@ -24,9 +27,10 @@ struct ParserOutcome {
   };
   std::optional<Error> error;
   const PgQuery__ParseResult* tree = nullptr;  // null without an error: memory has run out
-  bool was_serialized = false;
+  TreeTransfer transfer = TreeTransfer::kCopy;
 };
 
-ParserOutcome CallParser(const std::string& text, Arena* memory);
+ParserOutcome CallParser(const std::string& text, Arena* memory,
+                         TreeTransfer preferred = TreeTransfer::kCopy);
 
 }  // namespace varve::sql

@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/utf8.h"
 #include "sql/limits/cancellation.h"
 #include "sql/limits/limits.h"
 #include "sql/limits/statement_shape.h"
@@ -22,22 +23,6 @@
 namespace varve::sql {
 
 namespace {
-
-bool BeginsCharacter(char c) {
-  return (static_cast<unsigned char>(c) & 0xC0) != 0x80;  // continuation bytes of UTF-8
-}
-
-// How many characters `bytes` bytes of a text are.
-int32_t CharactersIn(std::string_view text, size_t bytes) {
-  return static_cast<int32_t>(std::ranges::count_if(text.substr(0, bytes), BeginsCharacter));
-}
-
-// Where the character with this number begins, counted from 0.
-int32_t OffsetOfCharacter(std::string_view text, int characters) {
-  const auto* const found =
-      std::ranges::find_if(text, [&](char c) { return BeginsCharacter(c) && characters-- == 0; });
-  return static_cast<int32_t>(found - text.begin());
-}
 
 // The root of a tree, with the memory of all its nodes.
 struct OwningRoot : PgQuery__ParseResult {
@@ -60,8 +45,9 @@ absl::StatusOr<std::unique_ptr<OwningRoot>> ParseWhole(const std::string& text,
     }
     VARVE_RETURN_IF_ERROR(CheckNumbersAreDecimal(text, tree));
     if (masked.has_value()) UnmaskMessage(&message);
-    return MakeErrorAt(position > 0 ? tree.PositionOf(OffsetOfCharacter(text, position - 1)) : 0,
-                       sqlstate::kSyntaxError, std::move(message));
+    const int32_t location =
+        position > 0 ? static_cast<int32_t>(OffsetOfCharacter(text, position - 1)) : -1;
+    return MakeErrorAt(tree.PositionOf(location), sqlstate::kSyntaxError, std::move(message));
   }
   if (text.size() > kLongText) VARVE_RETURN_IF_ERROR(CheckCancellation());
   if (parsed.tree == nullptr) {
@@ -199,7 +185,7 @@ int32_t SyntaxTree::PositionOf(int32_t location) const {
   for (const CutValues& cut : cuts_) {
     if (cut.place <= static_cast<size_t>(location)) place += cut.rows.size();
   }
-  return CharactersIn(text_, place) + 1;
+  return static_cast<int32_t>(CountCharacters(std::string_view(text_).substr(0, place))) + 1;
 }
 
 ProtobufCAllocator AllocatorOf(Arena* memory) {

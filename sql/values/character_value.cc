@@ -6,25 +6,11 @@
 #include "base/identifier.h"
 #include "base/strings.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
 namespace {
-
-bool IsContinuation(char c) {
-  return (static_cast<unsigned char>(c) & 0xc0) == 0x80;
-}
-
-// Where the character with this number begins; the size of the text if it has fewer.
-size_t PlaceOfCharacter(std::string_view text, size_t number, size_t* characters) {
-  *characters = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (!IsContinuation(text[i]) && (*characters)++ == number) {
-      return i;
-    }
-  }
-  return text.size();
-}
 
 // The bytes at the first place that is no UTF-8, as many as its first byte asks for: "0xe4 0x20".
 std::string BadBytes(std::string_view text) {
@@ -88,17 +74,16 @@ absl::Status FitCharacters(const PgType& type, TooLong too_long, std::string* sc
     return absl::OkStatus();
   }
   const auto limit = static_cast<size_t>(*most);
-  size_t characters = 0;
-  const size_t end = PlaceOfCharacter(*text, limit, &characters);
+  const size_t end = OffsetOfCharacter(*text, limit);
   if (end < text->size()) {
     if (too_long == TooLong::kError && text->find_first_not_of(' ', end) != std::string::npos) {
       return MakeError(sqlstate::kStringDataRightTruncation,
                        StrCat("value too long for type ", FormatType(type)));
     }
     *text = text->substr(0, end);
-  } else if (type.oid == kBpcharOid && characters < limit) {
+  } else if (type.oid == kBpcharOid) {
     std::string filled(*text);  // which may point into scratch
-    filled.append(limit - characters, ' ');
+    filled.append(limit - CountCharacters(*text), ' ');
     *scratch = std::move(filled);
     *text = *scratch;
   }

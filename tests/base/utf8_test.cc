@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/text.h"
+#include "base/utf8.h"
 
 namespace varve {
 namespace {
@@ -73,6 +74,14 @@ TEST(Utf8Test, AcceptsEmptyAndMixedText) {
   EXPECT_TRUE(IsValidUtf8(""));
   EXPECT_TRUE(IsValidUtf8("Größe in m² kostet 3 € 😀 und mehr, weit über acht Zeichen"));
   EXPECT_TRUE(IsValidUtf8(std::string("a\0b", 3)));
+}
+
+TEST(Utf8, CountsAndFindsCharactersOfEachLength) {
+  constexpr std::string_view kText = "aé€😀z";
+  EXPECT_EQ(CountCharacters(kText), 5);
+  EXPECT_EQ(CountCharacters(""), 0);
+  for (size_t number = 0; const size_t offset : {0, 1, 3, 6, 10, 11, 11})
+    EXPECT_EQ(OffsetOfCharacter(kText, number++), offset);
 }
 
 }  // namespace

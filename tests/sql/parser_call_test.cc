@@ -53,10 +53,10 @@ bool HasNullText(const PgQuery__ParseResult& tree) {
 }
 
 // Returns whether the text is valid.
-bool ExpectSameAsSerialized(const std::string& text) {
+bool ExpectSameAsSerialized(const std::string& text, TreeTransfer transfer = TreeTransfer::kCopy) {
   SCOPED_TRACE(text);
   Arena memory;
-  const ParserOutcome outcome = CallParser(text, &memory);
+  const ParserOutcome outcome = CallParser(text, &memory, transfer);
   // This also reuses the memory of the library's own tree.
   const PgQueryProtobufParseResult plain = pg_query_parse_protobuf(text.c_str());
   const bool is_valid = plain.error == nullptr;
@@ -66,7 +66,7 @@ bool ExpectSameAsSerialized(const std::string& text) {
     EXPECT_EQ(outcome.error->message, plain.error->message);
     EXPECT_EQ(outcome.error->position, plain.error->cursorpos);
   } else if (outcome.tree != nullptr) {
-    EXPECT_FALSE(outcome.was_serialized);
+    EXPECT_EQ(outcome.transfer, transfer);
     EXPECT_FALSE(HasNullText(*outcome.tree));
     EXPECT_EQ(PackedTree(*outcome.tree), std::string(plain.parse_tree.data, plain.parse_tree.len));
   }
@@ -88,6 +88,11 @@ std::string WithOtherWord(std::string_view text, std::mt19937* random) {
 TEST(ParserCallTest, CopiesTheTreeThatTheLibraryWouldSerialize) {
   for (const std::string_view text : kParsedTexts)
     EXPECT_TRUE(ExpectSameAsSerialized(std::string(text))) << text;
+}
+
+TEST(ParserCallTest, UnpacksATreeThatItHasNotCopied) {
+  for (const std::string_view text : kParsedTexts)
+    EXPECT_TRUE(ExpectSameAsSerialized(std::string(text), TreeTransfer::kSerialize)) << text;
 }
 
 TEST(ParserCallTest, ThreadsGetTheTreesAndErrorsOfTheirOwnTexts) {
