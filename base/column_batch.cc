@@ -5,8 +5,6 @@
 #include <cstring>
 #include <utility>
 
-#include "base/huge_pages.h"
-
 namespace varve {
 namespace {
 
@@ -72,7 +70,6 @@ void ColumnVector::Reserve(size_t rows, size_t heap_bytes) {
   const auto reserve = [](size_t more, auto* values) {
     if (values->size() + more <= values->capacity()) return;
     values->reserve(values->size() + std::max(more, values->size()));
-    PreferHugePages(values->data(), values->capacity() * sizeof(*values->data()));
   };
   reserve(rows, &nulls_);
   switch (type_) {

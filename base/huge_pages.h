@@ -1,19 +1,23 @@
-// A large buffer is fresh memory, and in pages of 4 KiB its page faults cost more than filling it.
+// A large buffer is fresh memory, and in pages of 4 KiB its page faults cost several times as much
+// as filling it. The kernel uses a huge page only for an aligned range that is advised before its
+// first byte is touched, so the buffer has to be allocated for that.
+//
+// Thread-safety: any thread.
 #pragma once
 
-#include <sys/mman.h>
-
 #include <cstddef>
-#include <memory>
 
 namespace varve {
 
-// For a buffer that is about to be filled. A small one is left as it is.
-inline void PreferHugePages(void* data, size_t bytes) {
-  constexpr size_t kHugePageBytes = size_t{2} << 20;
-  if (bytes < 2 * kHugePageBytes) return;
-  std::align(kHugePageBytes, kHugePageBytes, data, bytes);
-  madvise(data, bytes - bytes % kHugePageBytes, MADV_HUGEPAGE);  // advice, which may be refused
-}
+inline constexpr size_t kHugePageBytes = size_t{2} << 20;
+// A buffer grows by at most a third to fill its last huge page.
+inline constexpr size_t kLeastHugeBufferBytes = kHugePageBytes / 4 * 3;
+
+// Until this is called, AllocateLargeBuffer is malloc. Alignment takes address space, which counts
+// against the memory limit of a worker.
+void EnableHugePages();
+
+// To be freed with free(); null if there is no memory. Requires: bytes >= kLeastHugeBufferBytes.
+void* AllocateLargeBuffer(size_t bytes);
 
 }  // namespace varve

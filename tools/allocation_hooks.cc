@@ -1,4 +1,5 @@
-// Reports the program's allocations to the calling thread's QueryGuard, if it has one.
+// Reports the program's allocations to the calling thread's QueryGuard, if it has one, and puts
+// other large ones into huge pages.
 //
 // These definitions replace global symbols, so they belong to a program and not to a library:
 // a program gets them by linking varve_allocation_hooks.
@@ -11,6 +12,7 @@
 #include <new>
 #include <stdexcept>
 
+#include "base/huge_pages.h"
 #include "interchange/duckdb/duckdb_library.h"
 #include "sql/limits/query_guard.h"
 
@@ -92,7 +94,10 @@ uint8_t JSONCommon::ValidatePath(const char* path, const uint64_t& length, bool 
 void* operator new(size_t size) {
   QueryGuard* const guard = QueryGuard::current();
   if (guard != nullptr) guard->Admit(size);
-  void* const block = std::malloc(size == 0 ? 1 : size);
+  // A guard would count the padding of an aligned block.
+  void* const block = size >= varve::kLeastHugeBufferBytes && guard == nullptr
+                          ? varve::AllocateLargeBuffer(size)
+                          : std::malloc(size == 0 ? 1 : size);
   if (block == nullptr) throw std::bad_alloc();
   if (guard != nullptr) guard->NoteAllocated(malloc_usable_size(block));
   return block;

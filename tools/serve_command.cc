@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "absl/cleanup/cleanup.h"
+#include "base/huge_pages.h"
 #include "base/log.h"
 #include "base/periodic_task.h"
 #include "base/spill.h"
@@ -226,6 +227,7 @@ absl::StatusOr<ExitCode> RunServe(const std::vector<std::string>& /*arguments*/)
       {.directory = serving.lakes.lakes.empty() ? serving.lakes.catalog : serving.lakes.lakes,
        .budget_bytes =
            serving.spill_after != 0 ? serving.spill_after : sql::AvailableMemory() / 8});
+  EnableHugePages();
   std::optional<Listeners> page;
   PeriodicTask trimming;  // malloc keeps the free pages in the middle of each thread's heap
   while (true) {

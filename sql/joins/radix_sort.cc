@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/huge_pages.h"
-
 namespace varve::sql {
 namespace {
 
@@ -44,7 +42,6 @@ void SortByHalfKeys(KeyOf key_of, uint32_t most, std::span<uint32_t> rows) {
     DigitPlaces places = std::exchange(next, {});
     places.EndCounting();
     auto sorted = std::make_unique_for_overwrite<RadixEntry[]>(size);
-    PreferHugePages(sorted.get(), size * sizeof(RadixEntry));
     for (size_t i = 0; i < size; ++i) {
       const auto [key, row] = entry_at(i);
       sorted[places.Take(key)] = {key >> kDigitBits, row};
