@@ -1,5 +1,6 @@
 #include "lake/commit/dropped_tables.h"
 
+#include <cassert>
 #include <set>
 #include <string>
 #include <vector>
@@ -8,26 +9,25 @@
 #include "catalog/commit_view.h"
 
 namespace varve {
-namespace {
 
-absl::StatusOr<std::set<int64_t>> TablesDroppedAt(const CommitView& commit, SnapshotId snapshot) {
+absl::StatusOr<std::set<int64_t>> ObjectsDroppedAt(const CommitView& commit, RelationId relation,
+                                                   SnapshotId snapshot) {
+  assert(relation == kTable || relation == kView);
   std::set<int64_t> ended;
   std::set<int64_t> renamed;
-  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kTable, [&](const VisitedRow& table) {
-    if (table.end() == snapshot) ended.insert(table.Key(0));
-    if (table.is_live()) renamed.insert(table.Key(0));
+  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(relation, [&](const VisitedRow& object) {
+    if (object.end() == snapshot) ended.insert(object.Key(0));
+    if (object.is_live()) renamed.insert(object.Key(0));
     return absl::OkStatus();
   }));
-  for (const int64_t table : renamed) ended.erase(table);
+  for (const int64_t id : renamed) ended.erase(id);
   return ended;
 }
-
-}  // namespace
 
 absl::Status EndLateFilesOfDrops(RowTransaction* rows) {
   const CommitView commit(rows);
   const SnapshotId drop = commit.last_snapshot(CommitView::Side::kAfter);
-  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> dropped, TablesDroppedAt(commit, drop));
+  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> dropped, ObjectsDroppedAt(commit, kTable, drop));
   if (dropped.empty() || !commit.adds_snapshot()) return absl::OkStatus();
   struct LateFile {
     std::string handle;

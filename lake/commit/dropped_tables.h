@@ -5,10 +5,18 @@
 // Thread-safety: as the transaction.
 #pragma once
 
-#include "absl/status/status.h"
+#include <cstdint>
+#include <set>
+
+#include "absl/status/statusor.h"
+#include "catalog/commit_view.h"
 #include "catalog/row_transaction.h"
 
 namespace varve {
+
+// The ids of the tables or views that the commit drops at this snapshot.
+absl::StatusOr<std::set<int64_t>> ObjectsDroppedAt(const CommitView& commit, RelationId relation,
+                                                   SnapshotId snapshot);
 
 // Ends those that hold or delete earlier rows.
 absl::Status EndLateFilesOfDrops(RowTransaction* rows);

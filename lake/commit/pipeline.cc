@@ -15,6 +15,7 @@
 #include "lake/commit/changes_list.h"
 #include "lake/commit/current_inlined_table.h"
 #include "lake/commit/dropped_tables.h"
+#include "lake/commit/ended_tags.h"
 #include "lake/commit/file_steps.h"
 #include "lake/commit/first_ids.h"
 #include "lake/commit/initial_defaults.h"
@@ -239,6 +240,11 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
      .name = "relative-paths",
      .origins = {kClient},
      .run = [](PipelineRun& run) { return CorrectRelativePaths(run.rows); },
+     .needs_guard = true},
+    {.stage = Stage::kCorrect,
+     .name = "ended-tags",
+     .origins = {kClient},
+     .run = [](PipelineRun& run) { return CorrectEndsOfTags(run.rows); },
      .needs_guard = true},
     {.stage = Stage::kAuthorize,
      .name = "rights-as-sent",

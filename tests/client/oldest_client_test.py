@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from harness import Server
+from harness import CommandError, Server
 
 OLDEST = Path(__file__).resolve().parents[2] / "build/third_party/client-1.5.2/duckdb"
 COUNT = "SELECT count(*) FROM {}.t WHERE i > 3"
@@ -50,6 +50,26 @@ class OldestClientTest(unittest.TestCase):
         self.server.varve("maintenance", "apply")
         self.assertTrue(any("delete" in path.name for path in self.server.files() - files))
         self.assertEqual(self.duck.sql(history), counts)
+
+    def test_an_interval_without_nulls_can_become_not_null(self):
+        self.duck.sql("CREATE TABLE t AS SELECT to_days(1) AS a, to_days(nullif(i, 7)) AS b FROM range(30) r(i);"
+                      "ALTER TABLE t ALTER a SET NOT NULL")
+        with self.assertRaisesRegex(CommandError, "null-in-not-null-column"):
+            self.duck.sql("ALTER TABLE t ALTER b SET NOT NULL")
+
+    def test_each_snapshot_keeps_its_own_comments(self):
+        self.duck.sql("CREATE TABLE t (i INT); CREATE VIEW v AS FROM t")
+        for text in "abcd":
+            self.duck.sql(";".join(f"COMMENT ON {name} IS '{text}'" for name in ("TABLE t", "COLUMN t.i", "VIEW v")))
+        self.assertEqual(self.duck.sql("SELECT comment FROM duckdb_tables() WHERE table_name = 't'"), [("d",)])
+        spans = self.server.sql("SELECT end_snapshot - begin_snapshot FROM ducklake_tag"
+                                " UNION ALL SELECT end_snapshot - begin_snapshot FROM ducklake_column_tag ORDER BY 1")
+        self.assertEqual(spans, [(3,)] * 9 + [(None,)] * 3)
+        self.duck.sql("ALTER VIEW v RENAME TO w")
+        self.assertEqual(self.duck.sql("SELECT comment FROM duckdb_views() WHERE view_name = 'w'"), [("d",)])
+        self.duck.sql("CREATE OR REPLACE VIEW w AS FROM t; COMMENT ON VIEW w IS 'e'; DROP VIEW w; DROP TABLE t")
+        self.assertEqual(self.server.sql("SELECT * FROM ducklake_tag WHERE end_snapshot IS NULL"), [])
+        self.assertIn("0 errors, 0 notes", self.server.varve("verify"))
 
 
 if __name__ == "__main__":
