@@ -66,6 +66,9 @@ struct PendingCommit {
   std::function<absl::Status()> date_deletes;
   // Of kClient: corrects the new files that falsely claim to have no NaNs; may be null.
   std::function<absl::Status()> correct_nan_flags;
+  // Of kClient: returns a violation if a new NOT NULL meets a NULL that only a file tells of; may
+  // be null.
+  std::function<absl::Status()> check_uncounted_nulls;
   // Of kClient, on a server that writes files: an unclaimed data path gets its owner record.
   bool claims_data_path = false;
   // Of kClient: the counters of a dropped lake that clients may still have cached under this name.

@@ -13,6 +13,7 @@
 #include "catalog/commit_view.h"
 #include "catalog/retained.h"
 #include "lake/statistics/column_history.h"
+#include "lake/statistics/live_nulls.h"
 #include "lake/verify/rules.h"
 #include "lake/verify/value_bounds.h"
 #include "maintenance/fold_inputs.h"
@@ -122,14 +123,13 @@ class ContentsCheck {
                                             return row.Value("nulls_allowed") == Datum::Bool(false);
                                           }));
       column.set_forbids_null(forbids_null && file.is_live());
+      const std::string_view type = history.type();
       const bool is_ordered = BoundType(history.type()).has_value();
       StatedCounts& stated = counts[id];
       VARVE_RETURN_IF_ERROR(lake_.ForEachRow(
           kAsRead, kFileColumnStats, {table_, id, file.data.id}, VersionSet::kLive,
           [&](const VisitedRow& row) {
-            // DuckDB writes two zeros for a type without statistics.
-            const bool has_counts = row.Int("value_count") != 0 || row.Int("null_count") != 0;
-            stated = {.nulls = has_counts ? row.Int("null_count") : -1,
+            stated = {.nulls = CountsNulls(type, row) ? row.Int("null_count") : -1,
                       .rules_out_nans = row.Value("contains_nan") == Datum::Bool(false)};
             if (!is_ordered) return absl::OkStatus();
             if (!row.Value("min_value").is_null())
@@ -155,15 +155,7 @@ class ContentsCheck {
 
     proto::FoldRequest request;
     proto::InspectJob& job = *request.mutable_inspect();
-    job.set_folder(scratch_->path());
-    DescribeFile(file, job.mutable_input());
-    job.mutable_input()->set_file(*name);
-    if (file.mapping.has_value()) {
-      VARVE_RETURN_IF_ERROR(DescribeMapping(view_, *file.mapping, job.mutable_input()).status());
-    }
-    VARVE_RETURN_IF_ERROR(DescribeDeletes(
-        file, [&](const std::string& path) { return scratch_->Download(path); },
-        job.mutable_deletes()));
+    VARVE_RETURN_IF_ERROR(DescribeInspection(view_, file, scratch_.get(), &job));
     VARVE_ASSIGN_OR_RETURN(const auto stated, DescribeStatistics(file, &job));
     if (worker_ == nullptr) {
       VARVE_ASSIGN_OR_RETURN(worker_, WorkerProcess::Start(worker_program_));

@@ -179,6 +179,18 @@ absl::Status DescribeDeletes(
   return absl::OkStatus();
 }
 
+absl::Status DescribeInspection(const ReadView& view, const TableFile& file, JobFolder* folder,
+                                proto::InspectJob* job) {
+  const auto download = [folder](const std::string& path) { return folder->Download(path); };
+  job->set_folder(folder->path());
+  DescribeFile(file, job->mutable_input());
+  VARVE_ASSIGN_OR_RETURN(*job->mutable_input()->mutable_file(), download(file.data.path));
+  if (file.mapping.has_value()) {
+    VARVE_RETURN_IF_ERROR(DescribeMapping(view, *file.mapping, job->mutable_input()).status());
+  }
+  return DescribeDeletes(file, download, job->mutable_deletes());
+}
+
 absl::StatusOr<bool> DescribeInlinedRows(const ReadView& view, const InlinedRows& inlined,
                                          absl::FunctionRef<bool(const VisitedRow&)> is_chosen,
                                          proto::FoldInput* input,

@@ -15,6 +15,7 @@
 #include "catalog/upkeep/file_paths.h"
 #include "maintenance/fold.pb.h"
 #include "maintenance/fold_plan.h"
+#include "maintenance/job_folder.h"
 #include "maintenance/table_files.h"
 
 namespace varve {
@@ -50,6 +51,9 @@ absl::Status DescribeDeletes(
     const TableFile& file,
     absl::FunctionRef<absl::StatusOr<std::string>(const std::string& path)> download,
     proto::FoldDeletes* deletes);
+// Downloads a file with its deletes into `folder`, and describes all but its columns.
+absl::Status DescribeInspection(const ReadView& view, const TableFile& file, JobFolder* folder,
+                                proto::InspectJob* job);
 // Also appends the chosen rows to `versions`. Returns false if there were too many to take all.
 absl::StatusOr<bool> DescribeInlinedRows(const ReadView& view, const InlinedRows& inlined,
                                          absl::FunctionRef<bool(const VisitedRow&)> is_chosen,

@@ -457,21 +457,20 @@ absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const Log
     VARVE_ASSIGN_OR_RETURN(*context, ContextOf(request));
     return absl::OkStatus();
   };
-  return sql::Session::Open(
-      std::move(admission.database),
-      {.user = request.user,
-       .database = request.database,
-       .application_name = name == request.settings.end() ? "" : name->second,
-       .backend_pid = request.process,
-       .client = StrCat(request.user, "@", request.address),
-       .events = std::move(events),
-       .admin_context = admin_context,
-       .authority =
-           std::make_shared<ConnectionAuthority>(this, request, std::move(admission.caller)),
-       .guard = options_.guard,
-       .timeout_limits = request.timeout_limits,
-       .worker_program =
-           options_.maintains || options_.may_write_files ? options_.worker_program : ""});
+  return sql::Session::Open(std::move(admission.database),
+                            {.user = request.user,
+                             .database = request.database,
+                             .application_name = name == request.settings.end() ? "" : name->second,
+                             .backend_pid = request.process,
+                             .client = StrCat(request.user, "@", request.address),
+                             .events = std::move(events),
+                             .admin_context = admin_context,
+                             .authority = std::make_shared<ConnectionAuthority>(
+                                 this, request, std::move(admission.caller)),
+                             .guard = options_.guard,
+                             .timeout_limits = request.timeout_limits,
+                             .worker_program = options_.worker_program,
+                             .may_write_files = options_.maintains || options_.may_write_files});
 }
 
 bool LakeService::IsSameLake(std::string_view a, std::string_view b) const {

@@ -116,7 +116,8 @@ struct SessionOptions {
   std::shared_ptr<Authority> authority = nullptr;
   GuardMode guard = GuardMode::kOff;
   TimeoutLimits timeout_limits = {};
-  std::string worker_program;  // varve, if commits may write files in the data path
+  std::string worker_program;   // varve; empty: commits start no worker
+  bool may_write_files = true;  // with a worker, in the data path
 };
 
 class Session {

@@ -110,6 +110,7 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   with.is_duckdb = receipt.is_duckdb();
   with.locks = &*locks;
   with.worker_program = options.worker_program;
+  with.writes_files = options.may_write_files && !options.worker_program.empty();
   with.retried = lost_bases;
   with.data_path_reads = &data_path_reads;
   transaction = std::make_unique<SessionTransaction>(names.database, with);

@@ -155,6 +155,7 @@ absl::Status CheckLaws(PipelineRun& run) {
     found = pending.origin == CommitOrigin::kClient ? CheckCompactionKeepsColumns(commit)
                                                     : CheckReturningColumns(commit);
   }
+  if (found.ok() && pending.check_uncounted_nulls) found = pending.check_uncounted_nulls();
   if (is_of_user && !pending.is_dry_run) return ReportAtCommit(run.catalog, mode, found, run.rows);
   if (!ViolatedRule(found).has_value()) return found;
   return mode == GuardMode::kRefuse ? RefusalFor(found) : absl::OkStatus();

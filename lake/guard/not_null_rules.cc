@@ -13,17 +13,39 @@
 #include "lake/verify/rules.h"
 
 namespace varve {
+namespace {
+
+// Of the column's live row in the relation, before the commit.
+absl::StatusOr<bool> WasFalse(const CommitView& commit, const VisitedRow& column,
+                              RelationId relation, std::string_view flag) {
+  return commit.AnyRow(
+      CommitView::Side::kBefore, relation, {column.Key(0), column.Key(1)}, VersionSet::kLive,
+      [&](const VisitedRow& row) { return row.Value(flag) == Datum::Bool(false); });
+}
+
+}  // namespace
+
+absl::StatusOr<bool> BecomesNotNull(const CommitView& commit, const VisitedRow& column) {
+  if (!column.is_live() || column.Value("nulls_allowed") != Datum::Bool(false)) return false;
+  VARVE_ASSIGN_OR_RETURN(const bool was_not_null,
+                         WasFalse(commit, column, kColumn, "nulls_allowed"));
+  return !was_not_null;
+}
 
 absl::StatusOr<bool> ForbidsPossibleNulls(const CommitView& commit, const VisitedRow& column) {
-  if (!column.is_live() || column.Value("nulls_allowed") != Datum::Bool(false)) return false;
-  const auto was_false = [&](RelationId relation, std::string_view flag) {
-    return commit.AnyRow(
-        CommitView::Side::kBefore, relation, {column.Key(0), column.Key(1)}, VersionSet::kLive,
-        [&](const VisitedRow& row) { return row.Value(flag) == Datum::Bool(false); });
-  };
-  VARVE_ASSIGN_OR_RETURN(const bool was_not_null, was_false(kColumn, "nulls_allowed"));
-  VARVE_ASSIGN_OR_RETURN(const bool has_no_nulls, was_false(kTableColumnStats, "contains_null"));
-  return !was_not_null && !has_no_nulls;
+  VARVE_ASSIGN_OR_RETURN(const bool is_new, BecomesNotNull(commit, column));
+  if (!is_new) return false;
+  VARVE_ASSIGN_OR_RETURN(const bool has_no_nulls,
+                         WasFalse(commit, column, kTableColumnStats, "contains_null"));
+  return !has_no_nulls;
+}
+
+absl::Status NullInNewNotNull(int64_t table, int64_t column, std::string_view place) {
+  return InvalidCommit(InfoOf(Rule::kNullInNotNullColumn).name,
+                       StrCat("column ", column, " of table ", table,
+                              " becomes NOT NULL, but has a NULL in ", place),
+                       "update or delete those rows, and run ducklake_rewrite_data_files with "
+                       "delete_threshold => 0");
 }
 
 absl::Status CheckNewNotNulls(const CommitView& commit) {
@@ -47,13 +69,10 @@ absl::Status CheckNewNotNulls(const CommitView& commit) {
     const auto [table, evidence] = search;
     VARVE_ASSIGN_OR_RETURN(const auto nulls, FindLiveNulls(commit, table, ids, evidence));
     if (nulls.empty()) continue;
-    return InvalidCommit(
-        InfoOf(Rule::kNullInNotNullColumn).name,
-        StrCat("column ", nulls.begin()->first, " of table ", table,
-               " becomes NOT NULL, but has a NULL in ", nulls.begin()->second,
-               evidence == NullEvidence::kProof ? "" : ", perhaps in a deleted row"),
-        "update or delete those rows, and run ducklake_rewrite_data_files with "
-        "delete_threshold => 0");
+    const auto& [column, place] = *nulls.begin();
+    return NullInNewNotNull(
+        table, column,
+        StrCat(place, evidence == NullEvidence::kProof ? "" : ", perhaps in a deleted row"));
   }
   return absl::OkStatus();
 }

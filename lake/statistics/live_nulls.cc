@@ -1,6 +1,7 @@
 #include "lake/statistics/live_nulls.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 #include <vector>
 
@@ -121,6 +122,13 @@ class LiveNullFinder {
 };
 
 }  // namespace
+
+bool CountsNulls(std::string_view column_type, const VisitedRow& statistics) {
+  assert(statistics.relation().id == kFileColumnStats);
+  const int64_t nulls = statistics.Int("null_count");
+  return column_type != "variant" &&
+         (nulls > 0 || (nulls == 0 && statistics.Int("value_count") != 0));
+}
 
 absl::StatusOr<std::map<int64_t, std::string>> FindLiveNulls(const CommitView& lake, int64_t table,
                                                              const std::set<int64_t>& columns,

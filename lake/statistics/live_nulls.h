@@ -8,11 +8,16 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "catalog/commit_view.h"
 
 namespace varve {
+
+// Whether a row of ducklake_file_column_stats tells the NULLs of its file. DuckDB writes two zeros
+// for a type without statistics, and takes every variant for a value.
+bool CountsNulls(std::string_view column_type, const VisitedRow& statistics);
 
 // Statistics count deleted rows too, so only more NULLs than deletes prove a live one in a file.
 enum class NullEvidence : uint8_t { kProof, kAnyInLiveFile };

@@ -27,10 +27,10 @@ class FileInspection {
     result_.set_rows(rows.front());
     VARVE_RETURN_IF_ERROR(ReadDeletes());
     for (const ParquetField& column : layout.columns) {
-      VARVE_RETURN_IF_ERROR(ForEachField(column, job_.input().file(),
-                                         [&](const ParquetField& field, const std::string& values) {
-                                           return Inspect(field, values, &field == &column);
-                                         }));
+      const auto inspect = [&](const ParquetField& field, const FieldValues& values) {
+        return Inspect(field, values.subquery, &field == &column);
+      };
+      VARVE_RETURN_IF_ERROR(ForEachField(column, job_.input().file(), inspect));
     }
     return std::move(result_);
   }
@@ -85,10 +85,9 @@ class FileInspection {
                                        values, ") ANTI JOIN deleted USING (pos) WHERE is_null")));
       found.set_forbidden_nulls(nulls.front());
     }
-    if (field.fields.empty()) {
+    if (field.fields.empty() && !job_.only_forbidden_nulls()) {
       VARVE_RETURN_IF_ERROR(CountValues(field, column, values, &found));
-      // DuckDB counts no NULLs of a variant, and does not go by the count.
-      if (!is_top_level || field.type == kVariantType) found.clear_nulls();
+      if (!is_top_level) found.clear_nulls();
     }
     *result_.add_columns() = std::move(found);
     return absl::OkStatus();

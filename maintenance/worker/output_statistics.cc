@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cassert>
-#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -13,9 +12,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/ducklake_type.h"
-#include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/utf8.h"
 
 namespace varve {
 namespace {
@@ -26,11 +25,9 @@ constexpr size_t kLeavesPerQuery = 32;
 
 // A prefix. That of a text ends with a whole character.
 std::string ShortenMinimum(std::string bytes, bool is_text) {
-  constexpr uint8_t kTopBits = 0xc0;
-  constexpr uint8_t kOfContinuation = 0x80;
   if (bytes.size() <= kLongestBound) return bytes;
   size_t size = kLongestBound;
-  while (is_text && (static_cast<uint8_t>(bytes[size]) & kTopBits) == kOfContinuation) --size;
+  while (is_text && IsUtf8Continuation(bytes[size])) --size;
   bytes.resize(size);
   return bytes;
 }
@@ -98,27 +95,14 @@ absl::Status AddBounds(DuckDbConnection* duckdb, std::span<const BoundedLeaf> le
                        });
 }
 
-// Adds the expressions of the leaves that have one value in each row of the file, by id.
-void FindScalarLeaves(const ParquetField& field, const std::string& value,
-                      std::map<int64_t, std::string>* leaves) {
-  if (field.is_collection) return;
-  if (field.fields.empty()) leaves->emplace(field.id, value);
-  for (size_t i = 0; i < field.fields.size(); ++i)
-    FindScalarLeaves(field.fields[i], StrCat("struct_extract_at(", value, ", ", i + 1, ")"),
-                     leaves);
-}
-
 }  // namespace
 
 absl::Status AddOutputStatistics(DuckDbConnection* duckdb, const std::vector<ParquetField>& columns,
                                  const FileCensus& census, std::set<int64_t> unbounded,
                                  proto::FoldOutput* output) {
   assert(output->data().rows() == census.rows);
-  std::map<int64_t, std::string> scalars;
-  for (const ParquetField& column : columns)
-    FindScalarLeaves(column, QuoteSqlName(column.name), &scalars);
   std::vector<BoundedLeaf> pending;
-  const auto add = [&](const ParquetField& field, const std::string& values) {
+  const auto add = [&](const ParquetField& field, const FieldValues& values) {
     if (unbounded.contains(field.id)) {
       for (const ParquetField& inner : field.fields) unbounded.insert(inner.id);
     }
@@ -139,10 +123,9 @@ absl::Status AddOutputStatistics(DuckDbConnection* duckdb, const std::vector<Par
     if (unbounded.contains(field.id)) return absl::OkStatus();
     if (type == "FLOAT" || type == "DOUBLE") statistics.set_contains_nan(leaf.has_nan);
     if (leaf.values == 0 || type == "INTERVAL" || type == "TIMETZ") return absl::OkStatus();
-    const auto scalar = scalars.find(field.id);
-    if (scalar == scalars.end())
-      return AddBounds(duckdb, std::array{BoundedLeaf{type, "v", &statistics}}, values);
-    pending.push_back({type, scalar->second, &statistics});
+    if (!values.of_row.has_value())
+      return AddBounds(duckdb, std::array{BoundedLeaf{type, "v", &statistics}}, values.subquery);
+    pending.push_back({type, *values.of_row, &statistics});
     return absl::OkStatus();
   };
   for (const ParquetField& column : columns) {

@@ -52,32 +52,42 @@ void TakeFields(int64_t count, std::span<SchemaNode>* nodes, std::vector<Parquet
   }
 }
 
-std::string ValuesOfColumn(const ParquetField& column, const std::string& file) {
-  return StrCat("(SELECT ", QuoteSqlName(column.name), " AS v FROM ", ReadParquet({file}), ")");
+FieldValues ValuesOfColumn(const ParquetField& column, const std::string& file) {
+  const std::string name = QuoteSqlName(column.name);
+  return {.subquery = StrCat("(SELECT ", name, " AS v FROM ", ReadParquet({file}), ")"),
+          .of_row = name};
+}
+
+// Of the i-th field of `parent`, which has `values`.
+FieldValues ValuesOfChild(const ParquetField& parent, const FieldValues& values, size_t i) {
+  const auto member = [i](std::string_view of) {
+    return StrCat("struct_extract_at(", of, ", ", i + 1, ")");
+  };
+  const std::string part = !parent.is_collection       ? member("v")
+                           : parent.fields.size() == 1 ? "unnest(v)"
+                           : i == 0                    ? "unnest(map_keys(v))"
+                                                       : "unnest(map_values(v))";
+  FieldValues child{.subquery = StrCat("(SELECT ", part, " AS v FROM ", values.subquery, ")")};
+  if (!parent.is_collection && values.of_row.has_value()) child.of_row = member(*values.of_row);
+  return child;
 }
 
 // `Field` is ParquetField, const or not.
 template <typename Field, typename Visit>
-absl::Status VisitField(Field& field, const std::string& values, const Visit& visit) {
+absl::Status VisitField(Field& field, const FieldValues& values, const Visit& visit) {
   VARVE_RETURN_IF_ERROR(visit(field, values));
-  for (size_t i = 0; i < field.fields.size(); ++i) {
-    const std::string part = !field.is_collection ? StrCat("struct_extract_at(v, ", i + 1, ")")
-                             : field.fields.size() == 1 ? "unnest(v)"
-                             : i == 0                   ? "unnest(map_keys(v))"
-                                                        : "unnest(map_values(v))";
-    VARVE_RETURN_IF_ERROR(
-        VisitField(field.fields[i], StrCat("(SELECT ", part, " AS v FROM ", values, ")"), visit));
-  }
+  for (size_t i = 0; i < field.fields.size(); ++i)
+    VARVE_RETURN_IF_ERROR(VisitField(field.fields[i], ValuesOfChild(field, values, i), visit));
   return absl::OkStatus();
 }
 
 // parquet_schema() takes a geometry for a blob. Only a scan tells its whole type.
 absl::Status AddCoordinateSystems(DuckDbConnection* duckdb, const std::string& file,
                                   ParquetField* column) {
-  const auto complete = [&](ParquetField& field, const std::string& values) -> absl::Status {
+  const auto complete = [&](ParquetField& field, const FieldValues& values) -> absl::Status {
     if (field.type != "GEOMETRY") return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(field.type,
-                           QueryText(duckdb, StrCat("SELECT typeof((FROM ", values, " LIMIT 0))")));
+    VARVE_ASSIGN_OR_RETURN(field.type, QueryText(duckdb, StrCat("SELECT typeof((FROM ",
+                                                                values.subquery, " LIMIT 0))")));
     return absl::OkStatus();
   };
   return VisitField(*column, ValuesOfColumn(*column, file), complete);
@@ -297,7 +307,7 @@ std::string TypedColumn(const ParquetField& column) {
 
 absl::Status ForEachField(
     const ParquetField& column, const std::string& file,
-    absl::FunctionRef<absl::Status(const ParquetField& field, const std::string& values)> visit) {
+    absl::FunctionRef<absl::Status(const ParquetField& field, const FieldValues& values)> visit) {
   return VisitField(column, ValuesOfColumn(column, file), visit);
 }
 

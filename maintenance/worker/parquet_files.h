@@ -67,10 +67,16 @@ std::string TypedColumn(const ParquetField& column);
 std::string TypedTextOfVariant(std::string_view value);
 std::string TypeOfField(const ParquetField& field);
 
-// Visits a column of `file`, and then its fields. `values` is a subquery that has them as v.
+struct FieldValues {
+  std::string subquery;  // which has them as v
+  // An expression over the file's columns. nullopt within a list or a map.
+  std::optional<std::string> of_row;
+};
+
+// Visits a column of `file`, and then its fields.
 absl::Status ForEachField(
     const ParquetField& column, const std::string& file,
-    absl::FunctionRef<absl::Status(const ParquetField& field, const std::string& values)> visit);
+    absl::FunctionRef<absl::Status(const ParquetField& field, const FieldValues& values)> visit);
 
 using CopyOptions = std::map<std::string, std::string>;
 // A dictionary of DuckDB takes '1 month' for '30 days', and one NaN for another.

@@ -14,6 +14,7 @@
 #include "lake/guard/flush_rules.h"
 #include "lake/lost_ids.h"
 #include "maintenance/dated_deletes.h"
+#include "maintenance/uncounted_nulls.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/system_tables.h"
 #include "sql/tables/varve/varve_tables.h"
@@ -415,15 +416,24 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDel
       exported_.empty()) {
     pending.read_relations = &*copied_out_;
   }
-  if (dated != nullptr && !options_.worker_program.empty()) {
+  if (dated != nullptr && options_.writes_files) {
     pending.date_deletes = [lake, dated] { return dated->Replace(&lake->rows); };
     pending.claims_data_path = true;
   }
-  pending.correct_nan_flags = [this, lake] {
-    return CorrectNanFlags({.reads_buckets = !options_.worker_program.empty(),
-                            .keep_turn = [lake] { RenewTurnToCommit(*lake); }},
+  const auto keep_turn = [lake] { RenewTurnToCommit(*lake); };
+  pending.correct_nan_flags = [&] {
+    return CorrectNanFlags({.reads_buckets = options_.writes_files, .keep_turn = keep_turn},
                            &lake->rows);
   };
+  if (!options_.worker_program.empty()) {
+    pending.check_uncounted_nulls = [&] {
+      return CheckUncountedNulls(*lake->lake->catalog, lake->rows,
+                                 {.worker_program = options_.worker_program,
+                                  .reads_buckets = options_.writes_files,
+                                  .keep_turn = keep_turn,
+                                  .warn = lake->warn});
+    };
+  }
   pending.retired_ids = database_->retired_ids();
   if (is_restoring_) {
     VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));

@@ -64,6 +64,7 @@ class SessionTransaction {
     SessionLocks* locks = nullptr;  // outlives the transaction; null: it takes none
     ClientBases retried;            // of the transaction before, if that lost a race for a snapshot
     std::string worker_program;     // as in SessionOptions
+    bool writes_files = false;      // with that program; so the server has credentials
     DataPathReads* data_path_reads = nullptr;  // outlives the transaction; may be null
   };
   SessionTransaction(std::shared_ptr<Database> database, const Options& options);

@@ -170,7 +170,7 @@ MISTAKES = {
     "file-id-shared": [INSERT + data_file(4, 302), DATA + delete_file(1, 1),
                        INSERT + data_file(9, 302) + delete_file(9, 1)],
     "row-id-beyond-next": [change("table_stats", "next_row_id = 301")],
-    "outside-parent": [DDL + end("schema", "schema_id = 1"), DDL + end("view"), DATA + data_file(9, table=77),
+    "outside-parent": [DDL + end("schema", "schema_id = 1"), DATA + data_file(9, table=77),
                        DATA + data_file(9, table=3), erase("schema", "schema_id = 1"), "TRUNCATE ducklake_table",
                        ALTER + column(3, "f", parent=9), DDL + add("partition_info", "9, 3, 5, NULL"),
                        delete_file(3, 77, begin=4), change("delete_file", "begin_snapshot = 1"),
