@@ -7,6 +7,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/query/parameter_types.h"
 #include "sql/session_implementation.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/lake_deletion.h"
@@ -33,28 +34,19 @@ bool IsWorthKeeping(std::string_view text, const SyntaxTree& tree) {
          (tree.statements().size() == 1 || std::ranges::none_of(tree.statements(), inserts));
 }
 
-// The highest $n of a text.
-size_t CountParameters(std::string_view text) {
-  size_t count = 0;
-  for (size_t at = text.find('$'); at != std::string_view::npos; at = text.find('$', at + 1)) {
-    const size_t end = std::min(text.find_first_not_of("0123456789", at + 1), text.size());
-    const auto number = ParseNumber<uint16_t>(text.substr(at + 1, end - at - 1));
-    if (number.has_value()) count = std::max<size_t>(count, *number);
-  }
-  return count;
-}
-
 absl::Status TransactionIsAborted() {
   return MakeError(sqlstate::kInFailedSqlTransaction,
                    "current transaction is aborted, commands ignored until end of transaction "
                    "block");
 }
 
-// Whether the error comes from a limit or a privilege, and so says nothing about the dialect.
+// Whether the error comes from a limit, a privilege or a parameter, and so says nothing about the
+// dialect.
 bool IsRefusal(const absl::Status& error) {
   const std::string state = SqlErrorOf(error).state;
   return state == sqlstate::kStatementTooComplex || state == sqlstate::kOutOfMemory ||
-         state == sqlstate::kQueryCanceled || state == sqlstate::kInsufficientPrivilege;
+         state == sqlstate::kUndefinedParameter || state == sqlstate::kQueryCanceled ||
+         state == sqlstate::kInsufficientPrivilege;
 }
 
 // Whether the text begins as queries of DuckDB do.
@@ -178,7 +170,7 @@ absl::StatusOr<StatementRef> SessionImplementation::PrepareAs(
   // Another one than is kept: its description is its own.
   auto prepared = std::make_shared<ParsedStatement>(parsed);
   std::vector<Oid> types(parameter_types.begin(), parameter_types.end());
-  types.resize(std::max(types.size(), CountParameters(text)), kNoType);
+  types.resize(std::max(types.size(), CountParameters(*parsed.node(), text)), kNoType);
   const bool is_new = state_.transaction == nullptr;
   if (is_new) state_.Begin(state_.DefaultTransaction());
   const CancellationScope cancellation = StartTimeout();

@@ -11,6 +11,7 @@
 #include "sql/dml/explanation.h"
 #include "sql/lake_function.h"
 #include "sql/locking_clauses.h"
+#include "sql/query/parameter_types.h"
 #include "sql/query/query_planner.h"
 #include "sql/session_implementation.h"
 #include "sql/set_config.h"
@@ -38,6 +39,9 @@ absl::StatusOr<std::unique_ptr<BatchReader>> OpenResult(const GeneralQuery& quer
 Running SessionImplementation::Start(const StatementRef& statement, const PgQuery__Node& whole,
                                      Row parameters, bool is_last) {
   VARVE_RETURN_IF_ERROR(CheckNotFailed(whole));
+  const auto& tree = static_cast<const ParsedStatement&>(*statement).tree();
+  VARVE_RETURN_IF_ERROR(
+      CheckParametersAreGiven(whole, statement->text(), parameters.size(), *tree));
   VARVE_ASSIGN_OR_RETURN(const StatementLocking locking,
                          CheckClauses(whole, state_.options.database));
   const absl::Status admitted = state_.RefreshCaller();
@@ -67,15 +71,13 @@ Running SessionImplementation::Start(const StatementRef& statement, const PgQuer
   }
   if (whole.node_case == PG_QUERY__NODE__NODE_CREATEDB_STMT ||
       whole.node_case == PG_QUERY__NODE__NODE_DROPDB_STMT) {
-    const SyntaxTree& tree = *static_cast<const ParsedStatement&>(*statement).tree();
     VARVE_ASSIGN_OR_RETURN(std::string tag,
-                           state_.RunDatabaseStatement(whole, tree.statements().size() == 1));
+                           state_.RunDatabaseStatement(whole, tree->statements().size() == 1));
     return RunNothing(std::move(tag), EndOf(is_last));
   }
   if (state_.transaction == nullptr) state_.Begin(state_.DefaultTransaction());
   VARVE_RETURN_IF_ERROR(state_.transaction->Admit(&whole, state_.is_block));
-  std::unique_ptr<StatementScope> scope = MakeScope(
-      statement, static_cast<const ParsedStatement&>(*statement).tree(), std::move(parameters));
+  std::unique_ptr<StatementScope> scope = MakeScope(statement, tree, std::move(parameters));
   if (whole.node_case == PG_QUERY__NODE__NODE_LOCK_STMT) {
     return RunLock(*whole.lock_stmt, *scope, is_last);
   }

@@ -28,7 +28,7 @@ namespace varve {
   F(bind_value)                                                                                    \
   F(pending_prepared_streaming) F(pending_execute_task) F(pending_error)                           \
   F(pending_execution_is_finished) F(execute_pending) F(destroy_pending)                           \
-  F(fetch_chunk)                                                                                   \
+  F(fetch_chunk) F(nparams)                                                                        \
   F(destroy_data_chunk) F(data_chunk_get_column_count) F(data_chunk_get_vector)                    \
   F(data_chunk_get_size) F(data_chunk_set_size)                                                    \
   F(vector_get_column_type) F(vector_get_data) F(vector_get_validity)                              \

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -60,13 +61,27 @@ class Definer {
     return std::string("CREATE TABLE");
   }
 
+  // Once a relation is dropped, a second name for it could mean one that it has hidden.
+  std::vector<const PgQuery__Node*> DistinctObjectsOf(const PgQuery__DropStmt& drop) const {
+    std::set<std::pair<std::string, std::string_view>> seen;
+    std::vector<const PgQuery__Node*> objects;
+    for (const PgQuery__Node* object : ListOf(drop.n_objects, drop.objects)) {
+      if (drop.n_objects > 1 && object->node_case == PG_QUERY__NODE__NODE_LIST) {
+        const PgQuery__RangeVar name = RelationNameOf(*object);
+        if (!seen.emplace(context_.names.SchemaOf(name), name.relname).second) continue;
+      }
+      objects.push_back(object);
+    }
+    return objects;
+  }
+
   absl::StatusOr<std::string> Drop(const PgQuery__DropStmt& drop) {
     if (drop.remove_type == PG_QUERY__OBJECT_TYPE__OBJECT_FUNCTION ||
         drop.remove_type == PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER) {
       return DropGuards(drop);
     }
     const bool cascade = drop.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
-    for (const PgQuery__Node* object : ListOf(drop.n_objects, drop.objects)) {
+    for (const PgQuery__Node* object : DistinctObjectsOf(drop)) {
       if (object->node_case == PG_QUERY__NODE__NODE_LIST) {
         VARVE_RETURN_IF_ERROR(
             CheckSameDatabase(ListOf(object->list->n_items, object->list->items), context_));
@@ -144,9 +159,8 @@ class Definer {
 
   absl::Status DropTable(const PgQuery__Node& object, bool missing_ok, bool cascade) {
     const PgQuery__RangeVar name = RelationNameOf(object);
-    const std::string_view schema = TextOf(name.schemaname);
-    if ((schema.empty() || IsTemporarySchema(schema)) &&
-        context_.temporary->erase(name.relname) > 0) {
+    if (context_.names.MeansTemporaryTable(name)) {
+      context_.temporary->erase(name.relname);
       return absl::OkStatus();
     }
     VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<LakeTable> table,

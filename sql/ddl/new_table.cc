@@ -213,7 +213,9 @@ absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar
                                                          const DefinitionContext& context) {
   VARVE_RETURN_IF_ERROR(CheckColumnNames(table));
   const std::string_view schema = TextOf(name.schemaname);
-  const bool is_temporary = TextOf(name.relpersistence) == "t" || IsTemporarySchema(schema);
+  const bool is_temporary =
+      TextOf(name.relpersistence) == "t" ||
+      (schema.empty() ? context.names.CreatesTemporaryTables() : IsTemporarySchema(schema));
   const auto exists = [&]() -> absl::Status {
     if (!if_not_exists) {
       return MakeError(sqlstate::kDuplicateTable,

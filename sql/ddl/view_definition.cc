@@ -9,6 +9,7 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/query/parameter_types.h"
 #include "sql/query/query_planner.h"
 #include "sql/settings/clause_check.h"
 #include "sql/syntax/deparse.h"
@@ -34,17 +35,6 @@ std::string QueryText(const PgQuery__ViewStmt& create, std::string_view statemen
   }
   const std::string name = QuoteSqlName(create.view->relname);
   return StrCat("WITH RECURSIVE ", name, "(", columns, ") AS (", query, "\n) SELECT * FROM ", name);
-}
-
-// Whether a query has a $1, which nothing could stand for later.
-bool HasParameter(std::string_view query) {
-  SqlLexer lexer(query);
-  for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
-    const bool is_plain =
-        token.kind == SqlToken::Kind::kWord || token.kind == SqlToken::Kind::kSymbol;
-    if (is_plain && query[token.begin] == '$') return true;
-  }
-  return false;
 }
 
 // The query under which names of its own the columns have that the view gives them.
@@ -203,7 +193,7 @@ absl::Status CreateView(const PgQuery__ViewStmt& create, const DefinitionContext
     VARVE_RETURN_IF_ERROR(CheckReplaces(*found.view, columns));
   }
   const std::string query = QueryText(create, context.text);
-  if (HasParameter(query)) {
+  if (CountParameters(*create.query, query) > 0) {
     return MakeError(sqlstate::kUndefinedParameter, "there is no parameter $1");
   }
   return KeepView(found.lake, {.id = found.view == nullptr ? 0 : found.view->id,

@@ -7,14 +7,20 @@
 
 namespace varve::sql {
 
+OverlaidNames::OverlaidNames(const QueryNames& names,
+                             std::span<const PgQuery__RangeVar* const> references, TableRef table)
+    : ForwardedNames(&names), table_(std::move(table)), has_schema_(false) {
+  for (const PgQuery__RangeVar* name : references) references_.insert(name->relname);
+}
+
 absl::StatusOr<TableRef> OverlaidNames::FindTable(const PgQuery__RangeVar& name) const {
-  if (TextOf(name.relname) != TextOf(name_.relname) ||
-      TextOf(name.schemaname) != TextOf(name_.schemaname) ||
-      (name_.location < 0 && name.location >= 0)) {
-    return ForwardedNames::FindTable(name);
-  }
+  if (!references_.contains(name.relname)) return ForwardedNames::FindTable(name);
   VARVE_RETURN_IF_ERROR(CheckHasNoAt(name));
   return table_;
+}
+
+std::string OverlaidNames::SchemaOf(const PgQuery__RangeVar& name) const {
+  return has_schema_ || !references_.contains(name.relname) ? ForwardedNames::SchemaOf(name) : "";
 }
 
 PgQuery__Node* MakeNode(NodeArena* arena, PgQuery__Node__NodeCase node_case) {

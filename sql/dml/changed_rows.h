@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "sql/dml/modification.h"
 #include "sql/query/forwarded_names.h"
 #include "sql/syntax/nodes.h"
@@ -23,17 +24,24 @@
 
 namespace varve::sql {
 
-// The names of a statement, with one table put in the place of another. With the location -1, it
-// takes only that of generated names, not of those in the statement's text.
+// The names of a statement, with a table put in the place of some references. A reference is one
+// node of a tree, with its copies: another one with the same text keeps its meaning.
 class OverlaidNames : public ForwardedNames {
  public:
+  // For rows of the table that `name` has meant so far, whose schema it keeps.
   OverlaidNames(const QueryNames& names, const PgQuery__RangeVar& name, TableRef table)
-      : ForwardedNames(&names), name_(name), table_(std::move(table)) {}
+      : ForwardedNames(&names), references_{name.relname}, table_(std::move(table)) {}
+  // For the rows of a query, which are in no schema.
+  OverlaidNames(const QueryNames& names, std::span<const PgQuery__RangeVar* const> references,
+                TableRef table);
+
   absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override;
+  std::string SchemaOf(const PgQuery__RangeVar& name) const override;
 
  private:
-  const PgQuery__RangeVar& name_;
+  absl::flat_hash_set<const void*> references_;  // the addresses of their names
   TableRef table_;
+  bool has_schema_ = true;
 };
 
 // --- Nodes that statements are made of ---

@@ -5,12 +5,14 @@
 #include <string>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/dml/changed_rows.h"
 #include "sql/dml/late_reads.h"
 #include "sql/dml/modification.h"
 #include "sql/settings/no_effect.h"
+#include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
 #include "sql/transaction/temporary_table.h"
 #include "sql/values/sql_error.h"
@@ -65,13 +67,40 @@ const PgQuery__RangeVar& TargetOf(const PgQuery__Node& change) {
                                                                 : *change.delete_stmt->relation;
 }
 
+// The references that mean a change in the statement's WITH, unless an inner WITH has its name too.
+// No query up to it sees it: with RECURSIVE, CheckClauses refuses that. A target is always a table.
+std::vector<const PgQuery__RangeVar*> ReferencesTo(const PgQuery__CommonTableExpr& named,
+                                                   const PgQuery__Node& statement) {
+  const PgQuery__WithClause& with = *WithOf(statement);
+  absl::flat_hash_set<const ProtobufCMessage*> skipped;
+  if (IsChange(statement)) skipped.insert(&TargetOf(statement).base);
+  bool is_later = false;
+  for (const PgQuery__Node* node : ListOf(with.n_ctes, with.ctes)) {
+    const PgQuery__CommonTableExpr& other = *node->common_table_expr;
+    if (!is_later) skipped.insert(&other.base);
+    if (IsChange(*other.ctequery)) skipped.insert(&TargetOf(*other.ctequery).base);
+    is_later |= &other == &named;
+  }
+  std::vector<const PgQuery__RangeVar*> references;
+  WalkMessages(statement.base, [&](const ProtobufCMessage& message) {
+    if (skipped.contains(&message)) return false;
+    if (message.descriptor != &pg_query__range_var__descriptor) return true;
+    const auto& name = reinterpret_cast<const PgQuery__RangeVar&>(message);
+    if (TextOf(name.schemaname).empty() && TextOf(name.relname) == TextOf(named.ctename))
+      references.push_back(&name);
+    return false;
+  });
+  return references;
+}
+
 class ChangesInWith {
  public:
-  ChangesInWith(StatementScope* scope, std::vector<Oid>* types) : scope_(scope), types_(types) {}
+  ChangesInWith(const PgQuery__Node* statement, StatementScope* scope, std::vector<Oid>* types)
+      : statement_(*statement), scope_(scope), types_(types) {}
 
-  absl::StatusOr<const PgQuery__Node*> Run(const PgQuery__Node& statement) {
-    if (!HasChangesInWith(statement)) return &statement;
-    PgQuery__WithClause* const with = WithOf(statement);
+  absl::StatusOr<const PgQuery__Node*> Run() {
+    if (!HasChangesInWith(statement_)) return &statement_;
+    PgQuery__WithClause* const with = WithOf(statement_);
     for (PgQuery__Node* named : ListOf(with->n_ctes, with->ctes)) {
       if (IsChange(*named->common_table_expr->ctequery)) {
         VARVE_RETURN_IF_ERROR(RunOne(*named->common_table_expr, *with));
@@ -79,7 +108,7 @@ class ChangesInWith {
         queries_.push_back(named);
       }
     }
-    const PgQuery__Node* rest = WithOther(statement, QueriesSoFar(*with), &scope_->arena);
+    const PgQuery__Node* rest = WithOther(statement_, QueriesSoFar(*with), &scope_->arena);
     VARVE_RETURN_IF_ERROR(CheckReadsNoChanged(*rest));
     return rest;
   }
@@ -123,7 +152,10 @@ class ChangesInWith {
                                          : RunDelete(*change->delete_stmt, context));
     }
     changed_.push_back(&TargetOf(*change));
-    return result.columns.empty() ? absl::OkStatus() : Name(named, std::move(result));
+    if (!result.columns.empty()) return Name(named, std::move(result));
+    if (ReferencesTo(named, statement_).empty()) return absl::OkStatus();
+    return MakeError(sqlstate::kFeatureNotSupported,
+                     StrCat("WITH query \"", named.ctename, "\" does not have a RETURNING clause"));
   }
 
   // Makes what was returned a table to the rest.
@@ -143,10 +175,8 @@ class ChangesInWith {
         VARVE_RETURN_IF_ERROR(rows->Insert(row.values()));
       }
     }
-    PgQuery__RangeVar* name = scope_->arena.Make(pg_query__range_var__init);
-    name->relname = scope_->arena.Text(named.ctename);
-    scope_->overlaid_names.push_back(
-        std::make_unique<OverlaidNames>(*scope_->context.names, *name, std::move(rows)));
+    scope_->overlaid_names.push_back(std::make_unique<OverlaidNames>(
+        *scope_->context.names, ReferencesTo(named, statement_), std::move(rows)));
     scope_->context.names = scope_->overlaid_names.back().get();
     return absl::OkStatus();
   }
@@ -164,6 +194,7 @@ class ChangesInWith {
     return absl::OkStatus();
   }
 
+  const PgQuery__Node& statement_;
   StatementScope* scope_;
   std::vector<Oid>* types_;
   std::vector<PgQuery__Node*> queries_;  // those of WITH that only read
@@ -183,7 +214,7 @@ bool HasChangesInWith(const PgQuery__Node& statement) {
 absl::StatusOr<const PgQuery__Node*> RunChangesInWith(const PgQuery__Node& statement,
                                                       StatementScope* scope,
                                                       std::vector<Oid>* types) {
-  return ChangesInWith(scope, types).Run(statement);
+  return ChangesInWith(&statement, scope, types).Run();
 }
 
 }  // namespace varve::sql

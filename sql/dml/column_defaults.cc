@@ -12,6 +12,7 @@
 #include "sql/query/query_planner.h"
 #include "sql/syntax/deparse.h"
 #include "sql/syntax/nodes.h"
+#include "sql/tables/system/definition_text.h"
 #include "sql/values/literal.h"
 #include "sql/values/sql_error.h"
 
@@ -32,6 +33,40 @@ bool HasSubquery(std::string_view expression) {
 
 bool IsNullConstant(const PgQuery__Node& node) {
   return node.node_case == PG_QUERY__NODE__NODE_A_CONST && node.a_const->isnull;
+}
+
+bool IsStringConstant(const PgQuery__Node& node) {
+  return node.node_case == PG_QUERY__NODE__NODE_A_CONST &&
+         node.a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL;
+}
+
+// Whether the session's time zone or date order decides on the value of the expression.
+bool IsTimeConstant(const PgQuery__Node& node, Oid type) {
+  const bool is_cast = node.node_case == PG_QUERY__NODE__NODE_TYPE_CAST;
+  return IsStringConstant(is_cast ? *node.type_cast->arg : node) &&
+         (type == kDateOid || type == kTimestampOid || type == kTimestampTzOid ||
+          type == kTimeTzOid);
+}
+
+// Puts its schema before each sequence of nextval, since a writer may have another search path.
+std::string WithSchemasOfSequences(std::string expression, const QueryNames& names) {
+  const std::string original = expression;
+  SqlLexer lexer(original);
+  for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
+    if (!token.IsWord("nextval") || !lexer.Next().IsSymbol('(')) continue;
+    token = lexer.Next();
+    const std::vector<std::string> parts = SplitSqlNames(token.text, '.').names;
+    if (token.kind != SqlToken::Kind::kString || parts.size() > 1) continue;
+    std::string sequence = token.text.ends_with('"') ? parts[0] : AsciiStrToLower(parts[0]);
+    PgQuery__RangeVar name = PG_QUERY__RANGE_VAR__INIT;
+    name.relname = sequence.data();
+    name.location = -1;
+    const std::string schema = names.SchemaOf(name);
+    if (schema.empty()) continue;
+    expression.replace(token.begin + expression.size() - original.size(), token.end - token.begin,
+                       QuoteSqlString(StrCat(QuoteName(schema), ".", QuoteName(sequence))));
+  }
+  return expression;
 }
 
 }  // namespace
@@ -83,10 +118,15 @@ absl::StatusOr<std::string> DefaultTextOf(const PgQuery__Node& expression,
       return NoAssignmentCast(column.name, column.type, type, 0);
     }
   }
-  const bool is_text = expression.node_case == PG_QUERY__NODE__NODE_A_CONST &&
-                       expression.a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL;
-  if (is_text) StrAppend(&text, "::", FormatType({column.type.oid}));
-  return text;
+  const bool is_time = is_taken && IsTimeConstant(expression, column.type.oid);
+  if (is_time) {
+    text.clear();
+    AppendValueText(column.type, value[0], *context.format, &text);
+    text = QuoteSqlString(text);
+  }
+  if (is_time || IsStringConstant(expression))
+    StrAppend(&text, "::", FormatType({column.type.oid}));
+  return WithSchemasOfSequences(std::move(text), *context.names);
 }
 
 // The values of one column.

@@ -343,8 +343,7 @@ class Inserter {
       VARVE_RETURN_IF_ERROR(
           CheckLateReads(parts, written, insert_.with_clause, *context_.statement.names));
     }
-    PgQuery__RangeVar target = *insert_.relation;
-    target.location = -1;  // a subquery reads the table itself
+    const PgQuery__RangeVar& target = *insert_.relation;
     NodeArena arena;
     VARVE_ASSIGN_OR_RETURN(const AssignedValues set,
                            AssignedValuesOf(ListOf(clause.n_target_list, clause.target_list),

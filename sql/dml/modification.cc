@@ -21,6 +21,7 @@
 #include "sql/dml/returning.h"
 #include "sql/dml/values_join.h"
 #include "sql/general/expression.h"
+#include "sql/general/volatility.h"
 #include "sql/query/expression.h"
 #include "sql/query/parameter_types.h"
 #include "sql/query/query_planner.h"
@@ -200,6 +201,10 @@ class RowFinder {
     select->n_target_list = targets.size();
     select->target_list = arena->List(targets);
     std::vector<PgQuery__Node*> tables = {MakeTable(arena, name_)};
+    if (NamesQueryOf(with, name_)) {  // which does not hide the changed table
+      tables.front()->range_var->schemaname =
+          arena->Text(context_.statement.names->SchemaOf(name_));
+    }
     tables.insert(tables.end(), from.begin(), from.end());
     tables = WithSubqueries(std::move(tables), subqueries, arena);
     select->n_from_clause = tables.size();
@@ -403,6 +408,9 @@ absl::StatusOr<std::vector<size_t>> TargetColumns(NodeList names, const Writable
 absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
                                        const ModificationContext& context) {
   VARVE_RETURN_IF_ERROR(CheckReturning(update, *context.statement.names));
+  VARVE_RETURN_IF_ERROR(CheckMayReturnJoined(ListOf(update.n_returning_list, update.returning_list),
+                                             *update.relation,
+                                             ListOf(update.n_from_clause, update.from_clause)));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<WritableTable> table,
                          context.names.FindWritable(*update.relation));
   VARVE_RETURN_IF_ERROR(table->CheckWritable());
@@ -458,6 +466,9 @@ absl::StatusOr<Modification> RunUpdate(const PgQuery__UpdateStmt& update,
 absl::StatusOr<Modification> RunDelete(const PgQuery__DeleteStmt& deletion,
                                        const ModificationContext& context) {
   VARVE_RETURN_IF_ERROR(CheckReturning(deletion, *context.statement.names));
+  VARVE_RETURN_IF_ERROR(CheckMayReturnJoined(
+      ListOf(deletion.n_returning_list, deletion.returning_list), *deletion.relation,
+      ListOf(deletion.n_using_clause, deletion.using_clause)));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<WritableTable> table,
                          context.names.FindWritable(*deletion.relation));
   VARVE_RETURN_IF_ERROR(table->CheckWritable());

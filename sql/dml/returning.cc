@@ -1,10 +1,13 @@
 #include "sql/dml/returning.h"
 
+#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/status.h"
 #include "sql/query/query_planner.h"
 #include "sql/query/row_streams.h"
+#include "sql/settings/no_effect.h"
 #include "sql/syntax/nodes.h"
 
 namespace varve::sql {
@@ -16,28 +19,45 @@ using NodeList = std::span<PgQuery__Node* const>;
 // The name of a column that stands behind those of a joined table: "end of u".
 constexpr std::string_view kEndOf = "end of ";
 
-// The names that an item of FROM gives to its relations.
-void FindNames(const PgQuery__Node& item, std::vector<std::string_view>* names) {
-  const auto add = [&](const PgQuery__Alias* alias, std::string_view name) {
-    if (alias != nullptr) name = TextOf(alias->aliasname);
-    if (!name.empty()) names->push_back(name);
-  };
-  switch (item.node_case) {
-    case PG_QUERY__NODE__NODE_RANGE_VAR:
-      add(item.range_var->alias, TextOf(item.range_var->relname));
-      break;
-    case PG_QUERY__NODE__NODE_RANGE_SUBSELECT: add(item.range_subselect->alias, ""); break;
-    case PG_QUERY__NODE__NODE_RANGE_FUNCTION: add(item.range_function->alias, ""); break;
-    case PG_QUERY__NODE__NODE_JOIN_EXPR:
-      if (item.join_expr->alias != nullptr) {
-        add(item.join_expr->alias, "");
-      } else {
-        FindNames(*item.join_expr->larg, names);
-        FindNames(*item.join_expr->rarg, names);
-      }
-      break;
-    default: break;
+// The names that the items of FROM give to their relations.
+struct JoinedNames {
+  explicit JoinedNames(NodeList from) {
+    for (const PgQuery__Node* item : from) Add(*item);
   }
+
+  void Add(const PgQuery__Node& item) {
+    switch (item.node_case) {
+      case PG_QUERY__NODE__NODE_RANGE_VAR:
+        return Add(item.range_var->alias, TextOf(item.range_var->relname));
+      case PG_QUERY__NODE__NODE_RANGE_SUBSELECT: return Add(item.range_subselect->alias, "");
+      case PG_QUERY__NODE__NODE_RANGE_FUNCTION: return Add(item.range_function->alias, "");
+      case PG_QUERY__NODE__NODE_JOIN_EXPR: break;
+      default: return Add(nullptr, "");
+    }
+    const PgQuery__JoinExpr& join = *item.join_expr;
+    if (join.alias != nullptr) return Add(join.alias, "");
+    make_up_star &= join.is_natural == 0 && join.n_using_clause == 0;
+    Add(*join.larg);
+    Add(*join.rarg);
+  }
+
+  void Add(const PgQuery__Alias* alias, std::string_view name) {
+    if (alias != nullptr) name = TextOf(alias->aliasname);
+    if (!name.empty()) names.push_back(name);
+    make_up_star &= !name.empty();
+  }
+
+  std::vector<std::string_view> names;
+  bool make_up_star = true;  // * means their columns, one relation after the other
+};
+
+std::string_view VisibleNameOf(const PgQuery__RangeVar& table) {
+  return TextOf(table.alias != nullptr ? table.alias->aliasname : table.relname);
+}
+
+bool IsBareStar(const PgQuery__Node* target) {
+  const PgQuery__Node& value = *target->res_target->val;
+  return value.node_case == PG_QUERY__NODE__NODE_COLUMN_REF && IsStar(*value.column_ref->fields[0]);
 }
 
 PgQuery__Node* MakeReference(NodeArena* arena, std::string_view table, PgQuery__Node* column) {
@@ -66,11 +86,25 @@ PgQuery__Node* MakeSameRow(NodeArena* arena, std::string_view a, std::string_vie
 
 }  // namespace
 
+absl::Status CheckMayReturnJoined(NodeList targets, const PgQuery__RangeVar& changed,
+                                  NodeList from) {
+  if (targets.empty()) return absl::OkStatus();
+  const JoinedNames joined(from);
+  std::set<std::string_view> seen = {VisibleNameOf(changed)};
+  for (const std::string_view name : joined.names) {
+    if (seen.insert(name).second) continue;
+    return RefuseFeature(StrCat("RETURNING with two tables called \"", name, "\""),
+                         "Give one of them an alias.");
+  }
+  if (joined.make_up_star || std::ranges::none_of(targets, IsBareStar)) return absl::OkStatus();
+  return RefuseFeature("RETURNING * with a join by USING or NATURAL, or an unnamed function",
+                       "List the columns, or give it an alias.");
+}
+
 std::vector<PgQuery__Node*> TargetsOfJoined(NodeList from, NodeArena* arena) {
-  std::vector<std::string_view> names;
-  for (const PgQuery__Node* item : from) FindNames(*item, &names);
+  const JoinedNames joined(from);
   std::vector<PgQuery__Node*> targets;
-  for (const std::string_view name : names) {
+  for (const std::string_view name : joined.names) {
     PgQuery__Node* star = MakeNode(arena, PG_QUERY__NODE__NODE_A_STAR);
     star->a_star = arena->Make(pg_query__a__star__init);
     targets.push_back(MakeTarget(arena, MakeReference(arena, name, star)));
@@ -131,8 +165,7 @@ absl::Status Returning::Finish(Modification* result) {
   std::vector<PgQuery__Node*> same_rows;
   std::deque<OverlaidNames> names;
   names.emplace_back(*context_.statement.names, name_, rows_);
-  const std::string_view own_name =
-      TextOf(name_.alias != nullptr ? name_.alias->aliasname : name_.relname);
+  const std::string_view own_name = VisibleNameOf(name_);
   for (size_t i = 0; i < joined_.size(); ++i) {
     PgQuery__RangeVar joined = PG_QUERY__RANGE_VAR__INIT;
     joined.relname = arena.Text(joined_[i].name);

@@ -29,6 +29,10 @@ struct JoinedTable {
   size_t first = 0;
 };
 
+// Errors: 0A000 if `targets` would need more of FROM than a table for each of its names.
+absl::Status CheckMayReturnJoined(std::span<PgQuery__Node* const> targets,
+                                  const PgQuery__RangeVar& changed,
+                                  std::span<PgQuery__Node* const> from);
 // Targets that ask for all columns of what stands in FROM.
 std::vector<PgQuery__Node*> TargetsOfJoined(std::span<PgQuery__Node* const> from, NodeArena* arena);
 // What these targets gave.

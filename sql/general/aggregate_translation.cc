@@ -43,6 +43,37 @@ enum Frame : int32_t {
   kExcludeTies = 0x20000,
 };
 
+// OVER w, and OVER (w ORDER BY …), which adds to it. In turn w may add to a window before it.
+absl::StatusOr<PgQuery__WindowDef> WithBaseWindows(
+    PgQuery__WindowDef window, std::span<const PgQuery__WindowDef* const> named) {
+  std::string_view name = TextOf(TextOf(window.refname).empty() ? window.name : window.refname);
+  while (!name.empty()) {
+    const auto found =
+        std::ranges::find(named, name, [](const auto* w) { return TextOf(w->name); });
+    if (found == named.end()) {
+      return ErrorAt(window.location, sqlstate::kUndefinedObject,
+                     StrCat("window \"", name, "\" does not exist"));
+    }
+    const PgQuery__WindowDef& base = **found;
+    if (window.n_partition_clause == 0) {
+      window.n_partition_clause = base.n_partition_clause;
+      window.partition_clause = base.partition_clause;
+    }
+    if (window.n_order_clause == 0) {
+      window.n_order_clause = base.n_order_clause;
+      window.order_clause = base.order_clause;
+    }
+    if ((window.frame_options & kSaid) == 0) {
+      window.frame_options = base.frame_options;
+      window.start_offset = base.start_offset;
+      window.end_offset = base.end_offset;
+    }
+    name = TextOf(base.refname);
+    named = named.first(found - named.begin());
+  }
+  return window;
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> Translator::TranslateSort(std::span<PgQuery__Node* const> sort,
@@ -62,35 +93,16 @@ absl::StatusOr<std::string> Translator::TranslateSort(std::span<PgQuery__Node* c
 
 absl::StatusOr<std::string> Translator::TranslateWindow(const PgQuery__WindowDef& window,
                                                         Scope* scope) {
-  // OVER w, and OVER (w ORDER BY …), which adds to it.
-  const std::string_view name =
-      TextOf(window.refname).empty() ? TextOf(window.name) : TextOf(window.refname);
-  const PgQuery__WindowDef* base = nullptr;
-  if (!name.empty()) {
-    const auto found =
-        std::find_if(scope->windows.begin(), scope->windows.end(),
-                     [&](const PgQuery__WindowDef* w) { return TextOf(w->name) == name; });
-    if (found == scope->windows.end()) {
-      return ErrorAt(window.location, sqlstate::kUndefinedObject,
-                     StrCat("window \"", name, "\" does not exist"));
-    }
-    base = *found;
-  }
-  const PgQuery__WindowDef& partitions =
-      base != nullptr && window.n_partition_clause == 0 ? *base : window;
-  const PgQuery__WindowDef& orders = base != nullptr && window.n_order_clause == 0 ? *base : window;
-  const PgQuery__WindowDef& frames =
-      base != nullptr && (window.frame_options & kSaid) == 0 ? *base : window;
+  VARVE_ASSIGN_OR_RETURN(const PgQuery__WindowDef whole, WithBaseWindows(window, scope->windows));
   std::string sql;
-  for (const PgQuery__Node* node :
-       ListOf(partitions.n_partition_clause, partitions.partition_clause)) {
+  for (const PgQuery__Node* node : ListOf(whole.n_partition_clause, whole.partition_clause)) {
     VARVE_ASSIGN_OR_RETURN(const Expression value, TranslateExpression(node, scope));
     StrAppend(&sql, sql.empty() ? "PARTITION BY " : ", ", OrderOf(value));
   }
   VARVE_ASSIGN_OR_RETURN(const std::string order,
-                         TranslateSort(ListOf(orders.n_order_clause, orders.order_clause), scope));
+                         TranslateSort(ListOf(whole.n_order_clause, whole.order_clause), scope));
   sql += order;
-  const int32_t options = frames.frame_options;
+  const int32_t options = whole.frame_options;
   if ((options & kSaid) != 0) {
     const auto edge = [&](bool is_start) -> absl::StatusOr<std::string> {
       if ((options & (is_start ? kStartUnbounded : kEndUnbounded)) != 0) {
@@ -101,7 +113,7 @@ absl::StatusOr<std::string> Translator::TranslateWindow(const PgQuery__WindowDef
       }
       VARVE_ASSIGN_OR_RETURN(
           const Expression offset,
-          TranslateExpression(is_start ? frames.start_offset : frames.end_offset, scope));
+          TranslateExpression(is_start ? whole.start_offset : whole.end_offset, scope));
       const bool before = (options & (is_start ? kStartBefore : kEndBefore)) != 0;
       const std::string distance = AsciiStrToLower(offset.literal.value_or(""));
       if (distance == "nan" || (is_start && !before && distance.starts_with("inf"))) {

@@ -54,6 +54,17 @@ Expression Translator::ReferenceTo(const ScopeColumn& column, const Scope& at, S
   return at.InGroup(std::move(expression));
 }
 
+std::string Translator::SchemaOf(const ScopeRelation& relation) const {
+  return relation.table == nullptr ? "" : names_->SchemaOf(*relation.table);
+}
+
+bool Translator::IsCalled(const ScopeRelation& relation, std::string_view schema,
+                          std::string_view name) const {
+  if (relation.name != name || schema.empty()) return relation.name == name;
+  return relation.table != nullptr &&
+         (TextOf(relation.table->schemaname) == schema || SchemaOf(relation) == schema);
+}
+
 absl::Status Translator::UnknownColumn(const PgQuery__ColumnRef& column, const Scope& scope) {
   const std::string_view name = StringOf(column.fields[column.n_fields - 1]);
   std::string_view relation;
@@ -137,6 +148,7 @@ absl::StatusOr<Expression> Translator::TranslateColumn(const PgQuery__ColumnRef&
   const std::string_view schema =
       column.n_fields > 2 ? StringOf(column.fields[column.n_fields - 3]) : std::string_view();
   bool has_relation = false;
+  const ScopeRelation* whole = nullptr;  // a column of any level goes before it
   for (const Scope* at = scope; at != nullptr; at = at->outer) {
     if (at->from == nullptr) {
       continue;
@@ -158,7 +170,7 @@ absl::StatusOr<Expression> Translator::TranslateColumn(const PgQuery__ColumnRef&
       is_clear = take(at->from->columns);
     } else {
       for (const ScopeRelation& relation : at->from->relations) {
-        if (relation.name == relation_name && (schema.empty() || schema == relation.schema)) {
+        if (IsCalled(relation, schema, relation_name)) {
           has_relation = true;
           of = &relation;
           is_clear = take(relation.columns);
@@ -190,17 +202,18 @@ absl::StatusOr<Expression> Translator::TranslateColumn(const PgQuery__ColumnRef&
                         : StrCat("CAST(", columns.empty() ? 0 : columns[0].table, " AS BIGINT)");
         return value;
       }
-      if (relation_name.empty() && relation.name == name && !name.empty()) {
-        // A function's only column has its name.
-        std::vector<Expression> fields;
-        std::ranges::transform(relation.columns, std::back_inserter(fields), &ScopeColumn::value);
-        VARVE_ASSIGN_OR_RETURN(Expression row, RowOf(fields, column.location));
-        return UnlessPadded(relation, std::move(row));
-      }
+      if (whole == nullptr && relation_name.empty() && relation.name == name && !name.empty())
+        whole = &relation;
     }
     if (of != nullptr) {
       break;
     }
+  }
+  if (whole != nullptr) {
+    std::vector<Expression> fields;
+    std::ranges::transform(whole->columns, std::back_inserter(fields), &ScopeColumn::value);
+    VARVE_ASSIGN_OR_RETURN(Expression row, RowOf(fields, column.location));
+    return UnlessPadded(*whole, std::move(row));
   }
   if (!relation_name.empty() && !has_relation) {
     return ErrorAt(column.location, sqlstate::kUndefinedTable,

@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "sql/general/shared_operands.h"
 #include "sql/general/translator.h"
+#include "sql/general/volatility.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -177,7 +178,9 @@ absl::StatusOr<Expression> Translator::TranslateCase(const PgQuery__CaseExpr& no
   SharedOperands shared;
   if (node.arg != nullptr) {
     VARVE_ASSIGN_OR_RETURN(subject, TranslateExpression(node.arg, scope));
-    if (node.n_args > 1 && HasOnlyConstantArms(node)) shared.Share({&*subject});
+    const bool is_volatile = IsVolatile(*node.arg);
+    if (node.n_args > 1 && (is_volatile || HasOnlyConstantArms(node)))
+      shared.Share({&*subject}, is_volatile);
   }
   Expression result;
   std::vector<std::string> conditions;

@@ -95,8 +95,7 @@ FromItem Translator::RelationOf(const Query& query, std::string sql,
   return item;
 }
 
-FromItem Translator::ScanOf(TableRef table, std::string_view schema, std::string_view name,
-                            const PgQuery__Alias* alias) {
+FromItem Translator::ScanOf(TableRef table, std::string_view name, const PgQuery__Alias* alias) {
   const auto source = static_cast<int>(result_.sources.size());
   std::vector<ScopeColumn> columns;
   columns.reserve(table->columns().size());
@@ -112,7 +111,6 @@ FromItem Translator::ScanOf(TableRef table, std::string_view schema, std::string
       RelationOf(StrCat("varve_scan(", std::string_view(&kRunMark, 1), ", ", source, ")"),
                  std::move(columns), name, alias);
   item.relations[0].source = source;
-  item.relations[0].schema = alias == nullptr ? schema : std::string_view();
   item.tables.scans = {{.source = source}};
   scan_columns_.resize(static_cast<size_t>(relations_) + 1);
   for (size_t i = 0; i < item.columns.size(); ++i) {
@@ -144,7 +142,9 @@ absl::StatusOr<FromItem> Translator::TranslateRelation(const PgQuery__RangeVar& 
   if (table->view() != nullptr) {
     return TranslateView(table, name);
   }
-  return ScanOf(std::move(table), schema, relation, name.alias);
+  FromItem item = ScanOf(std::move(table), relation, name.alias);
+  if (name.alias == nullptr) item.relations[0].table = &name;
+  return item;
 }
 
 // A view is a subquery whose names are its own.
@@ -185,7 +185,7 @@ absl::StatusOr<FromItem> Translator::TranslateView(const TableRef& view,
   }
   FromItem item = RelationOf(*query, StrCat("(", query->sql, ")"), std::move(columns),
                              TextOf(name.relname), name.alias);
-  item.relations[0].schema = name.alias == nullptr ? TextOf(name.schemaname) : std::string_view();
+  if (name.alias == nullptr) item.relations[0].table = &name;
   return item;
 }
 
@@ -225,7 +225,7 @@ absl::StatusOr<FromItem> Translator::TranslateFunction(const PgQuery__RangeFunct
         absl::StatusOr<TableRef> table =
             Unguarded([&] { return names_->FindTableFunction(schema, name, *constants); });
         if (table.ok()) {
-          return ScanOf(*std::move(table), "", name, function.alias);
+          return ScanOf(*std::move(table), name, function.alias);
         }
         if (SqlErrorOf(table.status()).state != sqlstate::kUndefinedFunction) {
           return table.status();
@@ -460,7 +460,7 @@ absl::StatusOr<FromItem> Translator::TranslateFrom(std::span<PgQuery__Node* cons
     for (const ScopeRelation& relation : item->relations) {
       for (const ScopeRelation& other : all.relations) {
         if (!relation.name.empty() && relation.name == other.name &&
-            relation.schema == other.schema) {
+            SchemaOf(relation) == SchemaOf(other)) {
           return ErrorAt(-1, "42712",
                          StrCat("table name \"", relation.name, "\" specified more than once"));
         }

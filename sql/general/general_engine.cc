@@ -10,6 +10,7 @@
 #include "base/interval.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/text.h"
 #include "sql/general/duckdb_database.h"
 #include "sql/general/duckdb_error.h"
 #include "sql/general/duckdb_values.h"
@@ -60,7 +61,9 @@ absl::Status Bind(const DuckDbLibrary& library, duckdb_prepared_statement statem
       }
       default: {
         std::string text;
-        if (value.physical() != PhysicalType::kBytes) {
+        if (type == kDateOid || type == kTimestampOid || type == kTimestampTzOid) {
+          text = ToText(*FindPgType(type)->value_type, value);  // DuckDB ignores PostgreSQL's BC
+        } else if (value.physical() != PhysicalType::kBytes) {
           AppendValueText({type}, value, FormatSettings(), &text);
         }
         const std::string_view bytes = text.empty() ? value.bytes() : std::string_view(text);
@@ -472,6 +475,11 @@ class DuckDbEngine : public GeneralEngine {
     std::string query(text.substr(0, text.find_last_not_of("; \t\r\n") + 1));
     VARVE_ASSIGN_OR_RETURN(std::unique_ptr<Plan> plan, Plan::MakeOfText(database_, query, names));
     const DuckDbLibrary& library = plan->library();
+    if (library.nparams(plan->statement()) > 0) {
+      return MakeError(sqlstate::kUndefinedParameter,
+                       "parameters are not supported in AT, or in a query in DuckDB's dialect",
+                       "Write the value as a constant.");
+    }
     std::vector<ResultColumn> columns;
     std::string targets;
     std::string names_of_columns;

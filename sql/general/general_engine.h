@@ -31,6 +31,8 @@ class QueryNames {
   // The table of a name in FROM, at the snapshot that its AT clause or the session says. Errors:
   // 42P01 with the nearest name.
   virtual absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const = 0;
+  // The schema in which FindTable finds the name; empty if there is none.
+  virtual std::string SchemaOf(const PgQuery__RangeVar& name) const { return name.schemaname; }
   // For a name that means something without snapshots, such as a query of WITH. Errors: 42809.
   virtual absl::Status CheckHasNoAt(const PgQuery__RangeVar& /*name*/) const {
     return absl::OkStatus();

@@ -10,6 +10,7 @@
 #include "sql/general/operands.h"
 #include "sql/general/shared_operands.h"
 #include "sql/general/translator.h"
+#include "sql/general/volatility.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -75,7 +76,9 @@ absl::StatusOr<Expression> Translator::TestList(std::vector<Expression> operands
   }
   std::string list;
   for (const Expression& item : items) StrAppend(&list, list.empty() ? "" : ", ", OrderOf(item));
-  result.sql = StrCat("(", OrderOf(operands.front()), " IN (", list, "))");
+  // A single item may be a scalar subquery, which IN would take for a set of rows.
+  const std::string_view test = items.size() == 1 ? " = (" : " IN (";
+  result.sql = StrCat("(", OrderOf(operands.front()), test, list, "))");
   return result;
 }
 
@@ -98,6 +101,13 @@ absl::StatusOr<Expression> Translator::TranslateIn(const PgQuery__AExpr& node,
   }
   VARVE_ASSIGN_OR_RETURN(Expression left, TranslateExpression(node.lexpr, scope));
   VARVE_ASSIGN_OR_RETURN(std::vector<Expression> all, TranslateList(items, scope));
+  // An array has its type before it is compared. Without one it is of texts, unless only the value
+  // tells what its literals mean.
+  const bool is_array = node.kind != PG_QUERY__A__EXPR__KIND__AEXPR_IN;
+  if (is_array && (IsTextType(left.type.oid) ||
+                   !std::ranges::all_of(all, std::mem_fn(&Expression::is_unknown)))) {
+    VARVE_RETURN_IF_ERROR(Unify(&all, "ARRAY").status());
+  }
   all.insert(all.begin(), std::move(left));
   if (const auto object =
           std::ranges::find_if(all, [](const Expression& e) { return IsOidType(e.type.oid); });
@@ -109,7 +119,14 @@ absl::StatusOr<Expression> Translator::TranslateIn(const PgQuery__AExpr& node,
       other.type = {kInt8Oid};
     }
   }
-  const auto [count, type] = GatherList(node.kind != PG_QUERY__A__EXPR__KIND__AEXPR_IN, &all);
+  SharedOperands shared;  // DuckDB too repeats the value for each item of a short list
+  if (IsVolatile(*node.lexpr)) {
+    for (Expression& operand : all) {
+      if (&operand == &all.front() || !operand.is_constant)
+        shared.Share({&operand}, /*is_volatile=*/true);
+    }
+  }
+  const auto [count, type] = GatherList(is_array, &all);
   std::vector<Expression> tests;
   for (const Expression& item : std::span(all).subspan(1 + count)) {
     VARVE_ASSIGN_OR_RETURN(tests.emplace_back(), Compare("=", all.front(), item, node.location));
@@ -118,7 +135,9 @@ absl::StatusOr<Expression> Translator::TranslateIn(const PgQuery__AExpr& node,
     all.resize(1 + count);
     VARVE_ASSIGN_OR_RETURN(tests.emplace_back(), TestList(std::move(all), type));
   }
-  return AnyOfTests(tests, is_negated, node.location);
+  Expression result = AnyOfTests(tests, is_negated, node.location);
+  result.sql = shared.Around(std::move(result.sql));
+  return result;
 }
 
 // x = ANY (array), x <> ALL (array).
@@ -157,7 +176,9 @@ absl::StatusOr<Expression> Translator::TranslateAnyOf(const PgQuery__AExpr& node
     // ANY makes a subquery, which DuckDB does not take everywhere. A NULL among the elements makes
     // unknown what is not found.
     SharedOperands shared;
-    if (!right.is_constant || left.sql.size() > right.sql.size()) shared.Share({&left, &right});
+    const bool is_volatile = IsVolatile(*node.lexpr) || IsVolatile(*node.rexpr);
+    if (is_volatile || !right.is_constant || left.sql.size() > right.sql.size())
+      shared.Share({&left, &right}, is_volatile);
     result.sql = StrCat("CASE WHEN list_contains(", right.sql, ", ", left.sql, ") THEN ",
                         is_any ? "true" : "false", " WHEN len(", right.sql, ") = 0 OR (", left.sql,
                         " IS NOT NULL AND NOT list_contains(list_transform(", right.sql,

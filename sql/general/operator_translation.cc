@@ -9,6 +9,7 @@
 #include "sql/general/pattern_text.h"
 #include "sql/general/shared_operands.h"
 #include "sql/general/translator.h"
+#include "sql/general/volatility.h"
 #include "sql/limits/limits.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
@@ -447,7 +448,7 @@ absl::StatusOr<Expression> Translator::TranslateOperator(const PgQuery__AExpr& n
         VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), {kTextOid}));
       }
       SharedOperands shared;
-      shared.Share({&left, &right});
+      shared.Share({&left, &right}, IsVolatile(*node.lexpr));
       VARVE_ASSIGN_OR_RETURN(const Expression equal, Compare("=", left, right, node.location));
       // The result is of the type that = takes on its left side.
       const bool meets_larger = IsIntegerType(left.type.oid) && !right.is_unknown() &&

@@ -46,7 +46,7 @@ struct ScopeColumn {
 };
 
 struct ScopeRelation {
-  std::string_view schema;
+  const PgQuery__RangeVar* table = nullptr;  // if it is a table or view without an alias
   std::string_view name;
   int relation = 0;
   int source = -1;         // its place among the tables that are scanned; -1: it is none of them

@@ -193,7 +193,7 @@ absl::Status Translator::AddStar(const PgQuery__ColumnRef& star, Scope* scope,
         continue;
       }
       for (const ScopeRelation& relation : at->from->relations) {
-        if (relation.name == name && (schema.empty() || schema == relation.schema)) {
+        if (IsCalled(relation, schema, name)) {
           columns = &relation.columns;
           break;
         }

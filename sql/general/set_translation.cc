@@ -5,7 +5,9 @@
 
 #include "base/status.h"
 #include "sql/general/translator.h"
+#include "sql/general/volatility.h"
 #include "sql/limits/limits.h"
+#include "sql/syntax/message_walk.h"
 #include "sql/syntax/nodes.h"
 #include "sql/values/sql_error.h"
 
@@ -30,6 +32,16 @@ bool ContinuesChain(const PgQuery__SelectStmt& select) {
   const PgQuery__SelectStmt& left = *select.larg;
   return left.op == select.op && left.all == select.all && left.with_clause == nullptr &&
          !HasOrderOrLimit(left);
+}
+
+// Of a query in WITH RECURSIVE, which need not be.
+bool IsRecursive(const PgQuery__CommonTableExpr& named) {
+  const PgQuery__SelectStmt& select = *named.ctequery->select_stmt;
+  const auto is_own = [&](const PgQuery__RangeVar& name) {
+    return TextOf(name.schemaname).empty() && TextOf(name.relname) == TextOf(named.ctename);
+  };
+  return select.op != PG_QUERY__SET_OPERATION__SETOP_NONE &&
+         AnyMessage<PgQuery__RangeVar>(select.rarg->base, pg_query__range_var__descriptor, is_own);
 }
 
 // "u.c0, u.c1"
@@ -63,7 +75,7 @@ absl::StatusOr<std::string> Translator::TranslateWith(const PgQuery__WithClause&
     }
     const PgQuery__SelectStmt& select = *named.ctequery->select_stmt;
     StrAppend(&sql, sql.back() == ' ' && scope->queries.empty() ? "" : ", ");
-    if (with.recursive && select.op != PG_QUERY__SET_OPERATION__SETOP_NONE) {
+    if (with.recursive && IsRecursive(named)) {
       VARVE_ASSIGN_OR_RETURN(NamedQuery query, TranslateRecursive(named, scope, &sql));
       scope->queries.push_back(std::move(query));
       continue;
@@ -81,7 +93,9 @@ absl::StatusOr<std::string> Translator::TranslateWith(const PgQuery__WithClause&
       }
     }
     const std::string_view materialized =
-        named.ctematerialized == PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways ? "MATERIALIZED "
+        named.ctematerialized == PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways ||
+                IsVolatile(*named.ctequery)
+            ? "MATERIALIZED "
         : named.ctematerialized == PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever
             ? "NOT MATERIALIZED "
             : "";
@@ -95,6 +109,11 @@ absl::StatusOr<std::string> Translator::TranslateWith(const PgQuery__WithClause&
 absl::StatusOr<NamedQuery> Translator::TranslateRecursive(const PgQuery__CommonTableExpr& named,
                                                           Scope* scope, std::string* sql) {
   const PgQuery__SelectStmt& select = *named.ctequery->select_stmt;
+  if (select.op != PG_QUERY__SET_OPERATION__SETOP_UNION || select.with_clause != nullptr ||
+      HasOrderOrLimit(select)) {
+    return ErrorAt(named.location, sqlstate::kFeatureNotSupported,
+                   "a recursive query must be a UNION without its own WITH, ORDER BY or LIMIT");
+  }
   VARVE_ASSIGN_OR_RETURN(Query first, TranslateQuery(*select.larg, scope));
   std::vector<PgType> types;
   for (Output& output : first.outputs) {

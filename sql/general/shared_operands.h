@@ -20,10 +20,10 @@ namespace varve::sql {
 class SharedOperands {
  public:
   // If one operand is long, each one's text is replaced by a name: a lambda cannot contain
-  // subqueries or aggregates. Untyped constants stay.
-  void Share(std::initializer_list<Expression*> operands) {
+  // subqueries or aggregates. Untyped constants stay. `is_volatile`: they must be evaluated once.
+  void Share(std::initializer_list<Expression*> operands, bool is_volatile = false) {
     const auto is_long = [](const Expression* operand) { return IsLong(operand->sql); };
-    if (std::none_of(operands.begin(), operands.end(), is_long)) return;
+    if (!is_volatile && std::none_of(operands.begin(), operands.end(), is_long)) return;
     for (Expression* operand : operands) {
       if (!operand->is_unknown()) Name(&operand->sql);
     }

@@ -132,8 +132,7 @@ class Translator {
   absl::StatusOr<FromItem> TranslateJoin(const PgQuery__JoinExpr& join, Scope* scope);
   absl::Status MergeColumns(const PgQuery__JoinExpr& join, const FromItem& left,
                             const FromItem& right, std::string* condition, FromItem* joined);
-  FromItem ScanOf(TableRef table, std::string_view schema, std::string_view name,
-                  const PgQuery__Alias* alias);
+  FromItem ScanOf(TableRef table, std::string_view name, const PgQuery__Alias* alias);
   FromItem RelationOf(std::string sql, std::vector<ScopeColumn> columns, std::string_view name,
                       const PgQuery__Alias* alias);
   std::vector<ScopeColumn> ColumnsOf(std::span<const Output> outputs);
@@ -183,6 +182,11 @@ class Translator {
                        const PgQuery__ColumnRef* reference, Expression* expression);
   Expression ReferenceTo(const ScopeColumn& column, const Scope& at, Scope* scope,
                          const PgQuery__ColumnRef* reference);
+  // Empty if it has none.
+  std::string SchemaOf(const ScopeRelation& relation) const;
+  // `schema`: empty if the reference has none.
+  bool IsCalled(const ScopeRelation& relation, std::string_view schema,
+                std::string_view name) const;
   absl::Status UnknownColumn(const PgQuery__ColumnRef& column, const Scope& scope);
   absl::StatusOr<Expression> RowOf(std::span<const Expression> fields, int32_t location);
   // The row of a relation is NULL where an outer join has none.

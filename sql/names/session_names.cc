@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <initializer_list>
+#include <iterator>
 #include <span>
 #include <utility>
 #include <vector>
@@ -177,8 +178,12 @@ std::vector<std::string> SessionNames::SearchPath() const {
 }
 
 std::vector<std::string> SessionNames::SchemasOf(std::string_view search_path) const {
+  return ExistingSchemas(SchemasOnSearchPath(*state_.database, search_path));
+}
+
+std::vector<std::string> SessionNames::ExistingSchemas(std::vector<std::string> names) const {
   std::vector<std::string> path;
-  for (std::string& name : SchemasOnSearchPath(*state_.database, search_path)) {
+  for (std::string& name : names) {
     const bool is_user = name == "$user";
     if (is_user) name = state_.user;  // who may be called as a schema that is no lake
     if (state_.database->FindLake(name) != nullptr ||
@@ -198,6 +203,7 @@ SystemContextRef SessionNames::System() const {
   context->database = state_.database_name;
   context->user = state_.user;
   context->search_path = SessionPath();
+  if (const auto before = PathBeforeTemporary()) context->schemas_before_temporary = before->size();
   if (!state_.temporary->empty()) context->schemas.push_back(DescribeTemporary(*state_.temporary));
   std::vector<LakeRef> readable;
   const auto lake_of = [this](std::string_view path) {
@@ -406,6 +412,61 @@ absl::StatusOr<TableRef> SessionNames::FindTable(const PgQuery__RangeVar& name) 
   return found;
 }
 
+std::vector<std::string> SessionNames::LookupPathOf(std::string_view table) const {
+  std::vector<std::string> names =
+      SchemasOnSearchPath(*state_.database, view_.has_value() ? view_->search_path : search_path());
+  if (std::ranges::count(names, kPgCatalog) == 0) names.emplace(names.begin(), kPgCatalog);
+  std::vector<std::string> path;
+  for (std::string& name : names) {
+    // The names in pg_catalog all begin so.
+    if ((name == kPgCatalog && table.starts_with("pg_")) ||
+        (name == kInformationSchema && InformationSchema().Find(table) != nullptr)) {
+      path.push_back(std::move(name));
+    } else {
+      std::ranges::move(ExistingSchemas({std::move(name)}), std::back_inserter(path));
+    }
+  }
+  return path;
+}
+
+std::optional<std::vector<std::string>> SessionNames::PathBeforeTemporary() const {
+  std::vector<std::string> names = SchemasOnSearchPath(*state_.database, search_path());
+  const auto temporary = std::ranges::find_if(names, IsTemporarySchema);
+  if (temporary == names.end()) return std::nullopt;
+  names.erase(temporary, names.end());
+  return ExistingSchemas(std::move(names));
+}
+
+bool SessionNames::CreatesTemporaryTables() const {
+  return PathBeforeTemporary() == std::vector<std::string>();
+}
+
+std::string SessionNames::FirstSchemaWith(std::string table,
+                                          std::vector<std::string> schemas) const {
+  PgQuery__RangeVar name = PG_QUERY__RANGE_VAR__INIT;
+  name.relname = table.data();
+  name.location = -1;
+  for (std::string& schema : schemas) {
+    name.schemaname = schema.data();
+    if (FindWithoutLock(name).ok()) return schema;
+  }
+  return "";
+}
+
+// Views are made of what outlives a session.
+bool SessionNames::MeansTemporaryTable(const PgQuery__RangeVar& name) const {
+  if (view_.has_value() || !state_.temporary->contains(TextOf(name.relname))) return false;
+  if (!TextOf(name.schemaname).empty()) return IsTemporarySchema(name.schemaname);
+  return FirstSchemaWith(name.relname, PathBeforeTemporary().value_or(std::vector<std::string>()))
+      .empty();
+}
+
+std::string SessionNames::SchemaOf(const PgQuery__RangeVar& name) const {
+  if (MeansTemporaryTable(name)) return "pg_temp";
+  if (!TextOf(name.schemaname).empty()) return name.schemaname;
+  return FirstSchemaWith(name.relname, LookupPathOf(name.relname));
+}
+
 absl::StatusOr<TableRef> SessionNames::FindInSystem(std::string_view schema,
                                                     std::string_view name) const {
   StoredFacts facts;
@@ -428,28 +489,22 @@ absl::StatusOr<TableRef> SessionNames::FindInSystem(std::string_view schema,
 absl::StatusOr<TableRef> SessionNames::FindWithoutLock(const PgQuery__RangeVar& name) const {
   const std::string_view schema = TextOf(name.schemaname);
   const std::string_view table = TextOf(name.relname);
-  // Views are made of what outlives a session.
-  if (!view_.has_value() && (schema.empty() || IsTemporarySchema(schema))) {
-    const auto found = state_.temporary->find(table);
-    if (found != state_.temporary->end()) {
-      has_found_others_ = true;
-      VARVE_RETURN_IF_ERROR(CheckHasNoAt(name));
-      return TableRef(found->second);
-    }
+  if (MeansTemporaryTable(name)) {
+    has_found_others_ = true;
+    VARVE_RETURN_IF_ERROR(CheckHasNoAt(name));
+    return TableRef(state_.temporary->find(table)->second);
   }
-  // pg_catalog comes before search_path; its names all begin so.
-  if (schema == kPgCatalog || schema == kInformationSchema ||
-      (schema.empty() && table.starts_with("pg_"))) {
-    VARVE_ASSIGN_OR_RETURN(TableRef found, FindInSystem(schema, table));
-    if (found != nullptr) {
-      VARVE_RETURN_IF_ERROR(CheckHasNoAt(name));
-      return found;
-    }
-  }
-  has_found_others_ = true;
-  VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> at, SnapshotOf(name));
   for (const std::string& candidate :
-       schema.empty() ? SearchPath() : std::vector<std::string>{std::string(schema)}) {
+       schema.empty() ? LookupPathOf(table) : std::vector<std::string>{std::string(schema)}) {
+    if (candidate == kPgCatalog || candidate == kInformationSchema) {
+      VARVE_ASSIGN_OR_RETURN(TableRef found, FindInSystem(candidate, table));
+      if (found != nullptr) {
+        VARVE_RETURN_IF_ERROR(CheckHasNoAt(name));
+        return found;
+      }
+    }
+    has_found_others_ = true;
+    VARVE_ASSIGN_OR_RETURN(const std::optional<SnapshotId> at, SnapshotOf(name));
     if (candidate == kVarveSchema) {
       if (VarveSchema()->Find(table) == nullptr) continue;
       VARVE_ASSIGN_OR_RETURN(

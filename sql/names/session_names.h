@@ -67,6 +67,10 @@ class SessionNames : public QueryNames {
 
   // This and FindWritable lock the table for reading or writing. Errors: also those of Lock.
   absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override;
+  std::string SchemaOf(const PgQuery__RangeVar& name) const override;
+  bool MeansTemporaryTable(const PgQuery__RangeVar& name) const;
+  // Whether CREATE TABLE makes a temporary table of a name without a schema.
+  bool CreatesTemporaryTables() const;
   absl::Status CheckHasNoAt(const PgQuery__RangeVar& name) const override;
   absl::StatusOr<TableRef> FindTableFunction(std::string_view schema, std::string_view name,
                                              std::span<const std::string> arguments) const override;
@@ -113,11 +117,18 @@ class SessionNames : public QueryNames {
   // As SessionTransaction::InLake; `current` and `varve` are about the chosen lake.
   absl::StatusOr<LakeTransactionRef> InSchema(std::string_view schema) const;
   absl::Status UnknownTable(const PgQuery__RangeVar& name) const;
+  // The search path, with the system schemas that may have the table.
+  std::vector<std::string> LookupPathOf(std::string_view table) const;
+  // The schemas that search_path puts before pg_temp; nullopt: it does not list that.
+  std::optional<std::vector<std::string>> PathBeforeTemporary() const;
+  // The first of the schemas that has the table; empty if none has.
+  std::string FirstSchemaWith(std::string table, std::vector<std::string> schemas) const;
   // The schemas of search_path that there are: the session's, and that which names are looked for
   // in.
   std::vector<std::string> SessionPath() const;
   std::vector<std::string> SearchPath() const;
   std::vector<std::string> SchemasOf(std::string_view search_path) const;
+  std::vector<std::string> ExistingSchemas(std::vector<std::string> names) const;
 
   const State& state_;
   SessionTransaction* transaction_;

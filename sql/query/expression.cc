@@ -242,16 +242,6 @@ absl::StatusOr<bool> Evaluate(const PgQuery__Node& expression, const StatementCo
   return Evaluator(context, parameters).Run(expression, type, row, place);
 }
 
-bool IsVolatile(const PgQuery__Node& expression) {
-  return AnyMessage<PgQuery__FuncCall>(
-      expression.base, pg_query__func_call__descriptor, [](const PgQuery__FuncCall& call) {
-        const std::string name = AsciiStrToLower(FunctionOf(call));
-        return name == "clock_timestamp" ||
-               std::ranges::count(FindScalarFunctions(name), Volatility::kVolatile,
-                                  &ScalarFunction::volatility) > 0;
-      });
-}
-
 absl::StatusOr<bool> EvaluateFor(const PgQuery__Node& expression, const PgType& column_type,
                                  std::string_view column, const StatementContext& context,
                                  const ParameterValues& parameters, Row* row, size_t place) {

@@ -27,9 +27,6 @@ absl::StatusOr<bool> Evaluate(const PgQuery__Node& expression, const StatementCo
                               const ParameterValues& parameters, PgType* type, Row* row,
                               size_t place);
 
-// Whether it calls a function that Evaluate takes, and whose value may differ from row to row.
-bool IsVolatile(const PgQuery__Node& expression);
-
 // Evaluate for a column of this type, as INSERT and UPDATE convert values. `column`: its name, for
 // errors.
 absl::StatusOr<bool> EvaluateFor(const PgQuery__Node& expression, const PgType& column_type,

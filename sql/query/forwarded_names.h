@@ -20,6 +20,9 @@ class ForwardedNames : public QueryNames {
   absl::StatusOr<TableRef> FindTable(const PgQuery__RangeVar& name) const override {
     return names_.FindTable(name);
   }
+  std::string SchemaOf(const PgQuery__RangeVar& name) const override {
+    return names_.SchemaOf(name);
+  }
   absl::Status CheckHasNoAt(const PgQuery__RangeVar& name) const override {
     return names_.CheckHasNoAt(name);
   }

@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/general/volatility.h"
 #include "sql/query/column_names.h"
 #include "sql/query/expression.h"
 #include "sql/query/native_plan.h"
@@ -90,6 +91,7 @@ class Planner {
     if (name.alias != nullptr && name.alias->n_colnames > 0) return false;
     VARVE_ASSIGN_OR_RETURN(plan_->table, context_.names->FindTable(name));
     plan_->table_name = name.alias != nullptr ? name.alias->aliasname : name.relname;
+    if (name.alias == nullptr) plan_->schema = TextOf(name.schemaname);
     return plan_->table->view() == nullptr;
   }
 
@@ -275,7 +277,8 @@ class Planner {
     }
     const std::vector<ResultColumn>& columns = plan_->table->columns();
     if (IsStar(*reference.fields[reference.n_fields - 1])) {
-      if (!IsQualifierOf(reference, plan_->table_name)) return false;
+      if (!plan_->MayResolve(reference) || !IsQualifierOf(reference, plan_->table_name))
+        return false;
       for (size_t i = 0; i < columns.size(); ++i) {
         plan_->outputs.push_back({.column = i});
         plan_->columns.push_back(columns[i]);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "sql/settings/no_effect.h"
@@ -74,6 +75,20 @@ absl::Status CheckClause(const PgQuery__SelectStmt& select) {
       select.group_distinct != 0 &&
           std::ranges::any_of(ListOf(select.n_group_clause, select.group_clause), is_set),
       "GROUP BY DISTINCT with grouping sets", "List each set once in GROUPING SETS.");
+}
+
+// The queries are planned in their order, so a later one's name would mean a table.
+absl::Status CheckClause(const PgQuery__WithClause& with) {
+  absl::flat_hash_set<std::string_view> later;
+  for (size_t i = with.recursive != 0 ? with.n_ctes : 0; i-- > 0;) {
+    for (const PgQuery__RangeVar* name : TableNamesIn(*with.ctes[i])) {
+      VARVE_RETURN_IF_ERROR(
+          RefuseIf(TextOf(name->schemaname).empty() && later.contains(TextOf(name->relname)),
+                   "a reference to a later query of WITH RECURSIVE", "Define that query first."));
+    }
+    later.insert(TextOf(with.ctes[i]->common_table_expr->ctename));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckClause(const PgQuery__Constraint& constraint) {
@@ -177,6 +192,9 @@ absl::Status CheckMessage(const ProtobufCMessage& message, std::string_view data
   }
   if (type == &pg_query__select_stmt__descriptor) {
     return CheckClause(MemberAt<PgQuery__SelectStmt>(message));
+  }
+  if (type == &pg_query__with_clause__descriptor) {
+    return CheckClause(MemberAt<PgQuery__WithClause>(message));
   }
   if (type == &pg_query__collate_clause__descriptor) {
     return CheckClause(MemberAt<PgQuery__CollateClause>(message));

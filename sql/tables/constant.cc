@@ -55,10 +55,11 @@ bool ReadParameter(int32_t number, const ParameterValues& parameters, Constant* 
   if (constant->type == kNoType) {
     constant->type = kUnknownOid;
   }
-  if (parameters.values == nullptr || place >= parameters.values->size()) {
+  if (parameters.values == nullptr) {
     constant->kind = Constant::Kind::kToCome;
     return true;
   }
+  if (place >= parameters.values->size()) return false;
   const Datum& value = (*parameters.values)[place];
   if (value.is_null()) {
     constant->kind = Constant::Kind::kNull;

@@ -265,7 +265,8 @@ bool Taker::TakeLike(const PgQuery__AExpr& expression) {
   const std::optional<Column> column = ColumnOf(expression.lexpr);
   Constant pattern;
   if (OperatorOf(expression) != "~~" || !column.has_value() || !IsText(column->type.oid) ||
-      expression.rexpr == nullptr || !ReadConstant(*expression.rexpr, parameters_, &pattern)) {
+      expression.rexpr == nullptr || !ReadConstant(*expression.rexpr, parameters_, &pattern) ||
+      (pattern.type != kUnknownOid && !IsText(pattern.type))) {
     return false;
   }
   if (pattern.kind == Constant::Kind::kNull) {
@@ -430,9 +431,12 @@ bool Taker::Take(const PgQuery__Node& condition) {
         case PG_QUERY__BOOL_TEST_TYPE__IS_FALSE:
           return TakeBoolean(condition.boolean_test->arg, false);
         case PG_QUERY__BOOL_TEST_TYPE__IS_UNKNOWN:
-          return TakeNullTest(condition.boolean_test->arg, true);
-        case PG_QUERY__BOOL_TEST_TYPE__IS_NOT_UNKNOWN:
-          return TakeNullTest(condition.boolean_test->arg, false);
+        case PG_QUERY__BOOL_TEST_TYPE__IS_NOT_UNKNOWN: {
+          const PgQuery__BooleanTest& test = *condition.boolean_test;
+          const std::optional<Column> column = ColumnOf(test.arg);
+          return column.has_value() && column->type.oid == kBoolOid &&
+                 TakeNullTest(test.arg, test.booltesttype == PG_QUERY__BOOL_TEST_TYPE__IS_UNKNOWN);
+        }
         default: return false;
       }
     case PG_QUERY__NODE__NODE_COLUMN_REF: return TakeBoolean(&condition, true);

@@ -47,6 +47,9 @@ const std::vector<Case>& Cases() {
         Prepared("SELECT count(*) FROM ducklake_table WHERE table_id = ANY($1)", {"{1,2,3}"}),
         Prepared("SELECT table_name FROM ducklake_table WHERE table_id = $1::bigint", {"1"}),
         Prepared("SELECT key FROM ducklake_metadata WHERE key = $1 LIMIT $2", {"version", "1"})}},
+      {"dollar signs that are no parameters",
+       {Prepared("SELECT 'costs $5' AS a, $1::int AS \"$3\" /* $2 */", {"1"}),
+        Prepared("SELECT $x$ $1 $x$ AS a$2"), Prepared("PREPARE later AS SELECT $1::int")}},
       {"types of parameters",
        {ParseMessage("a",
                      "SELECT table_id FROM ducklake_table WHERE table_name = $1 AND "

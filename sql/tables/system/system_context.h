@@ -162,6 +162,7 @@ struct SystemContext {
   std::string user = "varve";
   std::vector<std::string> other_users;
   std::vector<std::string> search_path = {"public"};  // schemas that exist, without pg_catalog
+  size_t schemas_before_temporary = 0;                // of those
   std::vector<SystemSchemaRef> schemas;  // a lake each, and the session's temporary one first
   std::function<std::vector<SystemSetting>()> settings;  // null: none
   std::function<std::vector<SystemSession>()> sessions;  // null: none

@@ -217,16 +217,15 @@ FoundRelation FindConstraint(const SystemContext& context, Oid oid) {
 
 std::vector<std::string_view> EffectiveSearchPath(const SystemContext& context) {
   std::vector<std::string_view> path;
-  for (const SystemSchemaRef& schema : context.schemas) {
-    if (schema->is_temporary) {
-      path.push_back(schema->name());
-    }
-  }
   const std::vector<std::string>& named = context.search_path;
   if (std::find(named.begin(), named.end(), kPgCatalog) == named.end()) {
     path.push_back(kPgCatalog);
   }
+  const size_t before = context.schemas_before_temporary;
+  const auto place = static_cast<ptrdiff_t>(before == 0 ? 0 : path.size() + before);
   path.insert(path.end(), named.begin(), named.end());
+  if (const SystemSchema* const temporary = FindSchema(context, "pg_temp"))
+    path.insert(path.begin() + place, temporary->name());
   return path;
 }
 

@@ -36,7 +36,7 @@ struct FoundRelation {
   std::string_view name() const { return index == nullptr ? relation->name : index->name; }
 };
 FoundRelation FindRelation(const SystemContext& context, Oid oid);
-// `schema` empty: along the search path, with pg_temp and pg_catalog before it.
+// `schema` empty: along the search path, with pg_catalog and an unlisted pg_temp before it.
 FoundRelation FindRelation(const SystemContext& context, std::string_view schema,
                            std::string_view name);
 // The constraint with this oid; `index` is its key.
