@@ -3,12 +3,13 @@
 #include <cassert>
 
 #include "base/strings.h"
+#include "base/utf8.h"
 
 namespace varve {
 
 std::string_view TruncateIdentifier(std::string_view name, size_t max_bytes) {
   if (name.size() <= max_bytes) return name;
-  while (max_bytes > 0 && (name[max_bytes] & 0xC0) == 0x80) --max_bytes;
+  while (max_bytes > 0 && IsUtf8Continuation(name[max_bytes])) --max_bytes;
   return name.substr(0, max_bytes);
 }
 

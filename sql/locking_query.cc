@@ -194,8 +194,7 @@ class LockingQuery {
 
   absl::Status AddTable(const PgQuery__RangeVar& name, bool is_nullable) {
     const bool is_named_query = NamesQueryOf(select_.with_clause, name);
-    const RowLocking locking =
-        LockingFor(name.alias != nullptr ? name.alias->aliasname : name.relname, is_named_query);
+    const RowLocking locking = LockingFor(VisibleNameOf(name), is_named_query);
     if (locking.mode == 0) return absl::OkStatus();
     if (is_named_query || is_nullable) {
       return MakeError(

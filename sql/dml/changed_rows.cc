@@ -70,8 +70,7 @@ PgQuery__Node* MakeColumn(NodeArena* arena, std::initializer_list<std::string_vi
 }
 
 PgQuery__Node* MakeCtid(NodeArena* arena, const PgQuery__RangeVar& table) {
-  return MakeColumn(arena,
-                    {table.alias != nullptr ? table.alias->aliasname : table.relname, kSystemCtid});
+  return MakeColumn(arena, {VisibleNameOf(table), kSystemCtid});
 }
 
 PgQuery__SelectStmt* MakeSelect(NodeArena* arena) {

@@ -86,8 +86,7 @@ std::vector<const PgQuery__RangeVar*> ReferencesTo(const PgQuery__CommonTableExp
     if (skipped.contains(&message)) return false;
     if (message.descriptor != &pg_query__range_var__descriptor) return true;
     const auto& name = reinterpret_cast<const PgQuery__RangeVar&>(message);
-    if (TextOf(name.schemaname).empty() && TextOf(name.relname) == TextOf(named.ctename))
-      references.push_back(&name);
+    if (NamesQuery(name, named)) references.push_back(&name);
     return false;
   });
   return references;

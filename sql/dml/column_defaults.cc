@@ -50,21 +50,16 @@ bool IsTimeConstant(const PgQuery__Node& node, Oid type) {
 
 // Puts its schema before each sequence of nextval, since a writer may have another search path.
 std::string WithSchemasOfSequences(std::string expression, const QueryNames& names) {
-  const std::string original = expression;
-  SqlLexer lexer(original);
-  for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
-    if (!token.IsWord("nextval") || !lexer.Next().IsSymbol('(')) continue;
-    token = lexer.Next();
-    const std::vector<std::string> parts = SplitSqlNames(token.text, '.').names;
-    if (token.kind != SqlToken::Kind::kString || parts.size() > 1) continue;
-    std::string sequence = token.text.ends_with('"') ? parts[0] : AsciiStrToLower(parts[0]);
+  std::vector<SequenceName> sequences = SequenceNamesIn(expression);
+  std::ranges::reverse(sequences);
+  for (SequenceName& sequence : sequences) {
     PgQuery__RangeVar name = PG_QUERY__RANGE_VAR__INIT;
-    name.relname = sequence.data();
+    name.relname = sequence.name.data();
     name.location = -1;
-    const std::string schema = names.SchemaOf(name);
+    const std::string schema = sequence.schema.empty() ? names.SchemaOf(name) : "";
     if (schema.empty()) continue;
-    expression.replace(token.begin + expression.size() - original.size(), token.end - token.begin,
-                       QuoteSqlString(StrCat(QuoteName(schema), ".", QuoteName(sequence))));
+    expression.replace(sequence.begin, sequence.end - sequence.begin,
+                       QuoteSqlString(StrCat(QuoteName(schema), ".", QuoteName(sequence.name))));
   }
   return expression;
 }

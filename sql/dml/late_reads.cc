@@ -30,9 +30,9 @@ bool MayReadTable(const PgQuery__RangeVar& read, std::string_view table, const Q
 }  // namespace
 
 bool NamesQueryOf(const PgQuery__WithClause* with, const PgQuery__RangeVar& read) {
-  return with != nullptr && TextOf(read.schemaname).empty() &&
+  return with != nullptr &&
          std::ranges::any_of(ListOf(with->n_ctes, with->ctes), [&](const PgQuery__Node* query) {
-           return TextOf(query->common_table_expr->ctename) == TextOf(read.relname);
+           return NamesQuery(read, *query->common_table_expr);
          });
 }
 

@@ -51,10 +51,6 @@ struct JoinedNames {
   bool make_up_star = true;  // * means their columns, one relation after the other
 };
 
-std::string_view VisibleNameOf(const PgQuery__RangeVar& table) {
-  return TextOf(table.alias != nullptr ? table.alias->aliasname : table.relname);
-}
-
 bool IsBareStar(const PgQuery__Node* target) {
   const PgQuery__Node& value = *target->res_target->val;
   return value.node_case == PG_QUERY__NODE__NODE_COLUMN_REF && IsStar(*value.column_ref->fields[0]);

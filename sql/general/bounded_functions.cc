@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/utf8.h"
 #include "sql/general/duckdb_values.h"
 #include "sql/limits/cancellation.h"
 #include "sql/limits/limits.h"
@@ -21,7 +22,7 @@ using TextPredicate = absl::StatusOr<bool> (*)(const PredicateArguments&);
 size_t AfterCharacter(std::string_view text, size_t at) {
   do {
     ++at;
-  } while (at < text.size() && (text[at] & 0xc0) == 0x80);
+  } while (at < text.size() && IsUtf8Continuation(text[at]));
   return at;
 }
 

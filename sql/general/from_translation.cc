@@ -139,10 +139,9 @@ absl::StatusOr<FromItem> Translator::TranslateRelation(const PgQuery__RangeVar& 
     }
   }
   VARVE_ASSIGN_OR_RETURN(TableRef table, Unguarded([&] { return names_->FindTable(name); }));
-  if (table->view() != nullptr) {
-    return TranslateView(table, name);
-  }
-  FromItem item = ScanOf(std::move(table), relation, name.alias);
+  VARVE_ASSIGN_OR_RETURN(FromItem item, table->view() != nullptr
+                                            ? TranslateView(table, name)
+                                            : ScanOf(std::move(table), relation, name.alias));
   if (name.alias == nullptr) item.relations[0].table = &name;
   return item;
 }
@@ -183,10 +182,8 @@ absl::StatusOr<FromItem> Translator::TranslateView(const TableRef& view,
     shown.table = column.table;
     shown.attribute = column.attribute;
   }
-  FromItem item = RelationOf(*query, StrCat("(", query->sql, ")"), std::move(columns),
-                             TextOf(name.relname), name.alias);
-  if (name.alias == nullptr) item.relations[0].table = &name;
-  return item;
+  return RelationOf(*query, StrCat("(", query->sql, ")"), std::move(columns), TextOf(name.relname),
+                    name.alias);
 }
 
 absl::StatusOr<FromItem> Translator::TranslateSubquery(const PgQuery__RangeSubselect& subquery,

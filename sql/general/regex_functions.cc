@@ -13,6 +13,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "base/utf8.h"
 #include "sql/general/function_rules.h"
 #include "sql/general/pattern_text.h"
 #include "sql/limits/cancellation.h"
@@ -25,10 +26,6 @@ namespace varve::sql {
 namespace {
 
 using Arguments = std::span<const Datum>;
-
-bool StartsCharacter(char c) {
-  return (c & 0xc0) != 0x80;
-}
 
 // The calls of a statement mostly have one pattern, so each thread keeps the last.
 absl::StatusOr<std::shared_ptr<const RE2>> CompileRegex(std::string_view pattern,
@@ -137,7 +134,7 @@ class RegexMatches {
 
   void SkipCharacter() {
     ++next_;
-    while (next_ < text_.size() && !StartsCharacter(text_[next_])) ++next_;
+    while (next_ < text_.size() && IsUtf8Continuation(text_[next_])) ++next_;
   }
 
   std::shared_ptr<const RE2> regex_;
@@ -245,7 +242,7 @@ absl::Status RegexpInstr(const RunContext& /*run*/, Arguments arguments, ColumnV
     return absl::OkStatus();
   }
   const size_t bytes = at_end == 1 ? matches.end(*group) : matches.begin(*group);
-  result->AppendInt64(1 + std::ranges::count_if(matches.text().substr(0, bytes), StartsCharacter));
+  result->AppendInt64(1 + static_cast<int64_t>(CountCharacters(matches.text().substr(0, bytes))));
   return absl::OkStatus();
 }
 

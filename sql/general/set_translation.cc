@@ -37,9 +37,7 @@ bool ContinuesChain(const PgQuery__SelectStmt& select) {
 // Of a query in WITH RECURSIVE, which need not be.
 bool IsRecursive(const PgQuery__CommonTableExpr& named) {
   const PgQuery__SelectStmt& select = *named.ctequery->select_stmt;
-  const auto is_own = [&](const PgQuery__RangeVar& name) {
-    return TextOf(name.schemaname).empty() && TextOf(name.relname) == TextOf(named.ctename);
-  };
+  const auto is_own = [&](const PgQuery__RangeVar& name) { return NamesQuery(name, named); };
   return select.op != PG_QUERY__SET_OPERATION__SETOP_NONE &&
          AnyMessage<PgQuery__RangeVar>(select.rarg->base, pg_query__range_var__descriptor, is_own);
 }

@@ -11,15 +11,16 @@
 
 namespace varve::sql {
 
-bool IsQualifierOf(const PgQuery__ColumnRef& reference, std::string_view table_name) {
-  return reference.n_fields == 1 ||
-         StringOf(reference.fields[reference.n_fields - 2]) == table_name;
+bool IsQualifierOf(const PgQuery__ColumnRef& reference, const TableQualifier& qualifier) {
+  const size_t parts = reference.n_fields;
+  return (parts < 2 || StringOf(reference.fields[parts - 2]) == qualifier.name) &&
+         (parts < 3 || StringOf(reference.fields[parts - 3]) == qualifier.schema);
 }
 
 std::optional<size_t> ResolveColumn(const PgQuery__ColumnRef& reference, const Table& table,
-                                    std::string_view table_name) {
+                                    const TableQualifier& qualifier) {
   const std::string_view name = LastName(reference.n_fields, reference.fields);
-  if (name.empty() || !IsQualifierOf(reference, table_name)) return std::nullopt;
+  if (name.empty() || !IsQualifierOf(reference, qualifier)) return std::nullopt;
   for (size_t i = 0; i < table.columns().size(); ++i) {
     if (table.columns()[i].name == name) return i;
   }
@@ -27,13 +28,13 @@ std::optional<size_t> ResolveColumn(const PgQuery__ColumnRef& reference, const T
 }
 
 absl::Status CheckColumnExists(const PgQuery__ColumnRef& reference, const Table& table,
-                               std::string_view table_name, int32_t position) {
+                               const TableQualifier& qualifier, int32_t position) {
   const std::string_view name = LastName(reference.n_fields, reference.fields);
-  if (name.empty() || name == table_name || reference.n_fields > 2 ||
-      ResolveColumn(reference, table, table_name).has_value()) {
+  if (name.empty() || name == qualifier.name || reference.n_fields > 2 ||
+      ResolveColumn(reference, table, qualifier).has_value()) {
     return absl::OkStatus();
   }
-  if (reference.n_fields == 2 && StringOf(reference.fields[0]) != table_name) {
+  if (reference.n_fields == 2 && StringOf(reference.fields[0]) != qualifier.name) {
     return MakeErrorAt(
         position, sqlstate::kUndefinedTable,
         StrCat("missing FROM-clause entry for table \"", StringOf(reference.fields[0]), "\""));
@@ -47,11 +48,11 @@ absl::Status CheckColumnExists(const PgQuery__ColumnRef& reference, const Table&
   const std::string_view nearest = NearestName(name, names);
   return MakeErrorAt(position, sqlstate::kUndefinedColumn,
                      reference.n_fields == 2
-                         ? StrCat("column ", table_name, ".", name, " does not exist")
+                         ? StrCat("column ", qualifier.name, ".", name, " does not exist")
                          : StrCat("column \"", name, "\" does not exist"),
                      nearest.empty() ? ""
                                      : StrCat("Perhaps you meant to reference the column \"",
-                                              table_name, ".", nearest, "\"."));
+                                              qualifier.name, ".", nearest, "\"."));
 }
 
 std::string NameOfTarget(const PgQuery__Node& expression) {

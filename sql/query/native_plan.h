@@ -14,7 +14,6 @@
 #include "sql/query/column_names.h"
 #include "sql/query/row_streams.h"
 #include "sql/query/statement_context.h"
-#include "sql/syntax/nodes.h"
 #include "sql/syntax/syntax_tree.h"
 #include "sql/tables/table.h"
 
@@ -33,8 +32,7 @@ struct NativeOutput {
 struct NativePlan {
   const StatementContext* context = nullptr;
   TableRef table;  // null: SELECT without FROM
-  std::string table_name;
-  std::string schema;  // if the query names it, and gives the table no alias
+  TableQualifier qualifier;
   const PgQuery__Node* where = nullptr;
   std::vector<NativeOutput> outputs;
   std::vector<ResultColumn> columns;
@@ -47,11 +45,7 @@ struct NativePlan {
   NodeArena arena;
 
   std::optional<size_t> Resolve(const PgQuery__ColumnRef& reference) const {
-    return MayResolve(reference) ? ResolveColumn(reference, *table, table_name) : std::nullopt;
-  }
-  // With another schema it may mean a table of an outer query.
-  bool MayResolve(const PgQuery__ColumnRef& reference) const {
-    return reference.n_fields <= 2 || StringOf(reference.fields[reference.n_fields - 3]) == schema;
+    return ResolveColumn(reference, *table, qualifier);
   }
 };
 

@@ -90,8 +90,8 @@ class Planner {
     const PgQuery__RangeVar& name = *from.range_var;
     if (name.alias != nullptr && name.alias->n_colnames > 0) return false;
     VARVE_ASSIGN_OR_RETURN(plan_->table, context_.names->FindTable(name));
-    plan_->table_name = name.alias != nullptr ? name.alias->aliasname : name.relname;
-    if (name.alias == nullptr) plan_->schema = TextOf(name.schemaname);
+    plan_->qualifier.name = VisibleNameOf(name);
+    if (name.alias == nullptr) plan_->qualifier.schema = TextOf(name.schemaname);
     return plan_->table->view() == nullptr;
   }
 
@@ -170,7 +170,7 @@ class Planner {
   }
 
   absl::Status CheckColumn(const PgQuery__ColumnRef& reference) const {
-    return CheckColumnExists(reference, *plan_->table, plan_->table_name,
+    return CheckColumnExists(reference, *plan_->table, plan_->qualifier,
                              context_.PositionOf(reference.location));
   }
 
@@ -277,8 +277,7 @@ class Planner {
     }
     const std::vector<ResultColumn>& columns = plan_->table->columns();
     if (IsStar(*reference.fields[reference.n_fields - 1])) {
-      if (!plan_->MayResolve(reference) || !IsQualifierOf(reference, plan_->table_name))
-        return false;
+      if (!IsQualifierOf(reference, plan_->qualifier)) return false;
       for (size_t i = 0; i < columns.size(); ++i) {
         plan_->outputs.push_back({.column = i});
         plan_->columns.push_back(columns[i]);

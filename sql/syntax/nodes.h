@@ -70,6 +70,16 @@ inline std::vector<const PgQuery__Node*> ConjunctsOf(const PgQuery__Node* condit
   return conjuncts;
 }
 
+// What the rest of its query calls the table.
+inline std::string_view VisibleNameOf(const PgQuery__RangeVar& table) {
+  return TextOf(table.alias != nullptr ? table.alias->aliasname : table.relname);
+}
+
+// Whether the name means this query of a WITH, where that is in scope.
+inline bool NamesQuery(const PgQuery__RangeVar& name, const PgQuery__CommonTableExpr& query) {
+  return TextOf(name.schemaname).empty() && TextOf(name.relname) == TextOf(query.ctename);
+}
+
 // Whether it is this column, without a table.
 inline bool IsBareColumn(const PgQuery__Node* node, std::string_view name) {
   return node != nullptr && node->node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&

@@ -52,7 +52,7 @@ absl::Status Expression(const SystemContext& context, Arguments arguments, Colum
   }
   const std::vector<SequenceCall> calls = SequenceCallsIn(text, *table.schema);
   for (auto call = calls.rbegin(); call != calls.rend(); ++call) {
-    if (!call->names_schema) {
+    if (call->schema.empty()) {
       text.replace(call->begin, call->end - call->begin,
                    QuoteText(NameOf(context, {table.schema, call->sequence})));
     }

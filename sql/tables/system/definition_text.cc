@@ -75,19 +75,29 @@ Oid OidOfDefault(const SystemRelation& table, size_t column) {
   return table.oid ^ static_cast<Oid>((column + 1) << 20);  // it only has to differ from others
 }
 
-std::vector<SequenceCall> SequenceCallsIn(std::string_view expression, const SystemSchema& schema) {
-  std::vector<SequenceCall> calls;
+std::vector<SequenceName> SequenceNamesIn(std::string_view expression) {
+  std::vector<SequenceName> names;
   SqlLexer lexer(expression);
   for (SqlToken token = lexer.Next(); token.kind != SqlToken::Kind::kEnd; token = lexer.Next()) {
     if (!token.IsWord("nextval") || !lexer.Next().IsSymbol('(')) continue;
     token = lexer.Next();
     if (token.kind != SqlToken::Kind::kString) continue;
     const std::vector<std::string> parts = SplitSqlNames(token.text, '.').names;
-    const SystemRelation* const sequence =
-        schema.Find(token.text.ends_with('"') ? parts.back() : AsciiStrToLower(parts.back()));
-    if (sequence != nullptr && (parts.size() == 1 || parts[0] == schema.name())) {
-      calls.push_back({token.begin, token.end, sequence, parts.size() > 1});
-    }
+    names.push_back(
+        {.begin = token.begin,
+         .end = token.end,
+         .schema = parts.size() > 1 ? parts.front() : "",
+         .name = token.text.ends_with('"') ? parts.back() : AsciiStrToLower(parts.back())});
+  }
+  return names;
+}
+
+std::vector<SequenceCall> SequenceCallsIn(std::string_view expression, const SystemSchema& schema) {
+  std::vector<SequenceCall> calls;
+  for (const SequenceName& named : SequenceNamesIn(expression)) {
+    const SystemRelation* const sequence = schema.Find(named.name);
+    if (sequence != nullptr && (named.schema.empty() || named.schema == schema.name()))
+      calls.push_back({named, sequence});
   }
   return calls;
 }

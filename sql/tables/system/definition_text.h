@@ -35,11 +35,17 @@ bool HasDefault(const SystemColumn& column);
 Oid OidOfDefault(const SystemRelation& table, size_t column);
 
 // The quoted name in a nextval('name') of an expression.
-struct SequenceCall {
+struct SequenceName {
   size_t begin = 0;
   size_t end = 0;
+  std::string schema;  // may be empty
+  std::string name;
+};
+// In order.
+std::vector<SequenceName> SequenceNamesIn(std::string_view expression);
+
+struct SequenceCall : SequenceName {
   const SystemRelation* sequence = nullptr;
-  bool names_schema = false;
 };
 // Those that name a sequence of `schema`, in order.
 std::vector<SequenceCall> SequenceCallsIn(std::string_view expression, const SystemSchema& schema);

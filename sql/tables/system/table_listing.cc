@@ -108,8 +108,7 @@ class ListingArm {
     const PgQuery__ColumnRef& reference = *node.column_ref;
     return LastName(reference.n_fields, reference.fields) == column &&
            (reference.n_fields == 1 ||
-            StringOf(reference.fields[reference.n_fields - 2]) ==
-                TextOf(table.alias != nullptr ? table.alias->aliasname : table.relname));
+            StringOf(reference.fields[reference.n_fields - 2]) == VisibleNameOf(table));
   }
 
   // `relkind IN ('r', 'v')`. Indexes and sequences are found only among all relations.
