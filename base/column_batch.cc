@@ -36,7 +36,67 @@ void AppendChosen(const std::vector<T>& from, std::span<const uint32_t> selectio
   }
 }
 
+template <typename T>
+bool AreEqual(std::span<const T> values) {
+  return values.empty() || std::equal(values.begin() + 1, values.end(), values.begin());
+}
+
+// Sums in a form that vector instructions have: unsigned values modulo 2^64, and their upper
+// halves.
+int128_t SumOf(std::span<const int64_t> values) {
+  assert(values.size() <= INT32_MAX);
+  constexpr uint64_t kBias = uint64_t{1} << 63;
+  uint64_t wrapped = 0;
+  uint64_t high = 0;
+  for (const int64_t value : values) {
+    const uint64_t biased = static_cast<uint64_t>(value) ^ kBias;
+    wrapped += biased;
+    high += biased >> 32;
+  }
+  return (int128_t{high} << 32) + (wrapped - (high << 32)) - int128_t{kBias} * values.size();
+}
+
+ColumnVector::Total AddUp(std::span<const int64_t> values, std::span<const uint8_t> nulls) {
+  assert(values.size() == nulls.size());
+  if (nulls.empty() || std::memchr(nulls.data(), 1, nulls.size()) == nullptr) {
+    return {.count = values.size(), .sum = SumOf(values)};
+  }
+  ColumnVector::Total total;
+  for (size_t row = 0; row < values.size(); ++row) {
+    if (nulls[row] != 0) continue;
+    ++total.count;
+    total.sum += values[row];
+  }
+  return total;
+}
+
 }  // namespace
+
+std::shared_ptr<const ColumnVector> ColumnVector::Freeze(ColumnVector column) {
+  auto frozen = std::make_shared<ColumnVector>(std::move(column));
+  frozen->summary_.is_frozen = true;
+  return frozen;
+}
+
+const ColumnVector::Summary& ColumnVector::Summarize() const {
+  assert(summary_.is_frozen);
+  std::call_once(summary_.computed, [this] {
+    summary_.is_constant = AreEqual(int64s()) && AreEqual(nulls());
+    summary_.total = AddUp(int64s_, nulls_);
+  });
+  return summary_;
+}
+
+bool ColumnVector::IsConstant() const {
+  assert(type_ == PhysicalType::kInt64);
+  return summary_.is_frozen ? Summarize().is_constant : AreEqual(int64s()) && AreEqual(nulls());
+}
+
+ColumnVector::Total ColumnVector::TotalOf(size_t first, size_t rows) const {
+  assert(type_ == PhysicalType::kInt64 && first + rows <= size());
+  if (summary_.is_frozen && rows == size()) return Summarize().total;
+  return AddUp(int64s().subspan(first, rows), nulls().subspan(first, rows));
+}
 
 bool ColumnVector::HasNull() const {
   return !nulls_.empty() && std::memchr(nulls_.data(), 1, nulls_.size()) != nullptr;

@@ -18,6 +18,7 @@
 #include <cassert>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
@@ -54,6 +55,17 @@ class ColumnVector {
   std::span<const size_t> ends() const { return ends_; }
 
   Datum at(size_t row) const;
+
+  // Makes a vector immutable. It then computes the answers below for all its rows only once.
+  static std::shared_ptr<const ColumnVector> Freeze(ColumnVector column);
+  // Whether all of int64s() are equal, and all of nulls(). Requires: int64.
+  bool IsConstant() const;
+  struct Total {
+    size_t count = 0;
+    int128_t sum = 0;
+  };
+  // Of the values that are not NULL in `rows` rows from number `first` on. Requires: int64.
+  Total TotalOf(size_t first, size_t rows) const;
 
   void Clear();
   // Makes room for so many further rows and bytes of their values.
@@ -116,6 +128,20 @@ class ColumnVector {
   void Select(std::span<const uint32_t> selection);
 
  private:
+  // What a frozen vector remembers. A copy of the vector may change, so it inherits nothing.
+  struct Summary {
+    Summary() = default;
+    Summary(const Summary& /*other*/) noexcept {}
+    Summary& operator=(const Summary& /*other*/) noexcept { return *this; }
+    ~Summary() = default;
+
+    bool is_frozen = false;
+    bool is_constant = false;
+    std::once_flag computed;
+    Total total;
+  };
+  const Summary& Summarize() const;
+
   template <typename T>
   std::span<T> Grow(size_t rows, std::vector<T>* values) {
     const size_t old_size = nulls_.size();
@@ -133,6 +159,7 @@ class ColumnVector {
   std::vector<size_t> ends_;           // end of each value in heap_
   std::vector<size_t> selected_ends_;  // scratch of Select
   std::string heap_;
+  mutable Summary summary_;
 };
 
 class ColumnBatch {

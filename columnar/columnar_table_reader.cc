@@ -191,10 +191,10 @@ absl::Status ColumnarTableReader::ReadPack(size_t pack, std::span<const ColumnSl
       VARVE_RETURN_IF_ERROR(Decode(pieces, pack, *to_read[i], out[i]));
       continue;
     }
-    auto decoded = std::make_shared<ColumnVector>(out[i]->type());
-    VARVE_RETURN_IF_ERROR(Decode(pieces, pack, *to_read[i], decoded.get()));
-    out[i]->AppendRange(*decoded, 0, decoded->size());
-    options_.cache->Insert(KeyOf(pack, *to_read[i]), std::move(decoded));
+    ColumnVector decoded(out[i]->type());
+    VARVE_RETURN_IF_ERROR(Decode(pieces, pack, *to_read[i], &decoded));
+    out[i]->AppendRange(decoded, 0, decoded.size());
+    options_.cache->Insert(KeyOf(pack, *to_read[i]), ColumnVector::Freeze(std::move(decoded)));
   }
   return absl::OkStatus();
 }
@@ -260,10 +260,10 @@ absl::StatusOr<std::shared_ptr<const ColumnVector>> ColumnarTableReader::ReadPac
   const std::string_view bytes = FindIn(holder, column->packs[pack]);
   EqualPacks& last = last_decoded_[column];
   if (bytes.empty() || bytes != last.bytes || last.rows->size() != table_->rows_of_pack(pack)) {
-    auto rows = std::make_shared<ColumnVector>(type);
-    VARVE_RETURN_IF_ERROR(Decode(pieces, pack, *column, rows.get()));
+    ColumnVector rows(type);
+    VARVE_RETURN_IF_ERROR(Decode(pieces, pack, *column, &rows));
     last = {.bytes = std::string(bytes.size() <= kLongestConstantPack ? bytes : ""),
-            .rows = std::move(rows)};
+            .rows = ColumnVector::Freeze(std::move(rows))};
   }
   if (options_.cache != nullptr) {
     options_.cache->InsertShare(KeyOf(pack, *column), last.rows, ++last.count);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cassert>
-#include <cstring>
 
 #include "absl/container/flat_hash_map.h"
 #include "base/status.h"
@@ -28,35 +27,11 @@ int64_t ForEachValue(const SelectedValues& values, const Aggregation::Run& run,
   return count;
 }
 
-bool IsWholeColumnWithoutNulls(const SelectedValues& values) {
-  const std::span<const uint8_t> nulls = values.column->nulls();
-  return !nulls.empty() && SelectsAll(values.rows, nulls.size()) &&
-         std::memchr(nulls.data(), 1, nulls.size()) == nullptr;
-}
-
-// Sums in a form that vector instructions have: unsigned values modulo 2^64, and their upper
-// halves.
-int128_t SumOf(std::span<const int64_t> values) {
-  assert(values.size() <= INT32_MAX);
-  constexpr uint64_t kBias = uint64_t{1} << 63;
-  uint64_t wrapped = 0;
-  uint64_t high = 0;
-  for (const int64_t value : values) {
-    const uint64_t biased = static_cast<uint64_t>(value) ^ kBias;
-    wrapped += biased;
-    high += biased >> 32;
-  }
-  return (int128_t{high} << 32) + (wrapped - (high << 32)) - int128_t{kBias} * values.size();
-}
-
 // Where the rows end that have the key of row `first`.
 uint32_t EndOfRun(const ColumnVector& keys, uint32_t first) {
   const std::span<const int64_t> values = keys.int64s();
   const std::span<const uint8_t> nulls = keys.nulls();
-  const auto are_same = [](auto rest) {
-    return std::equal(rest.begin() + 1, rest.end(), rest.begin());
-  };
-  if (first == 0 && are_same(values) && are_same(nulls)) return values.size();
+  if (first == 0 && keys.IsConstant()) return values.size();
   uint32_t end = first + 1;
   while (end < values.size() && values[end] == values[first] && nulls[end] == nulls[first]) ++end;
   return end;
@@ -76,12 +51,13 @@ Aggregation::State& Aggregation::StateOf(const Run& run, size_t aggregate) {
 
 void Aggregation::AddSums(size_t aggregate, const SelectedValues& values,
                           std::span<const Run> runs) {
-  const bool is_plain = IsWholeColumnWithoutNulls(values);
+  const bool is_whole = SelectsAll(values.rows, values.column->size());
   for (const Run& run : runs) {
     State& state = StateOf(run, aggregate);
-    if (is_plain) {
-      state.count += run.size;
-      state.sum += SumOf(values.column->int64s().subspan(run.first, run.size));
+    if (is_whole) {
+      const ColumnVector::Total total = values.column->TotalOf(run.first, run.size);
+      state.count += static_cast<int64_t>(total.count);
+      state.sum += total.sum;
       continue;
     }
     int128_t sum = 0;  // a member would be written for each row
