@@ -70,7 +70,9 @@ PgQuery__Node* MakeColumn(NodeArena* arena, std::initializer_list<std::string_vi
 }
 
 PgQuery__Node* MakeCtid(NodeArena* arena, const PgQuery__RangeVar& table) {
-  return MakeColumn(arena, {VisibleNameOf(table), kSystemCtid});
+  PgQuery__Node* node = MakeColumn(arena, {VisibleNameOf(table), kSystemCtid});
+  node->column_ref->location = table.location;
+  return node;
 }
 
 PgQuery__SelectStmt* MakeSelect(NodeArena* arena) {

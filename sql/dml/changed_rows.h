@@ -52,7 +52,8 @@ PgQuery__Node* MakeTarget(NodeArena* arena, PgQuery__Node* value);
 PgQuery__Node* MakeTable(NodeArena* arena, const PgQuery__RangeVar& name);
 PgQuery__Node* MakeInteger(NodeArena* arena, int32_t value);
 PgQuery__Node* MakeColumn(NodeArena* arena, std::initializer_list<std::string_view> name);
-// The system column of a table in FROM.
+// The system column of a table in FROM. It has the location of that table, which tells it from
+// others of the same name.
 PgQuery__Node* MakeCtid(NodeArena* arena, const PgQuery__RangeVar& table);
 // SELECT without anything in it.
 PgQuery__SelectStmt* MakeSelect(NodeArena* arena);

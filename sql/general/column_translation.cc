@@ -1,6 +1,7 @@
 // Names of columns and relations, and rows as a whole.
 
 #include <algorithm>
+#include <cassert>
 
 #include "base/edit_distance.h"
 #include "base/status.h"
@@ -58,11 +59,29 @@ std::string Translator::SchemaOf(const ScopeRelation& relation) const {
   return relation.table == nullptr ? "" : names_->SchemaOf(*relation.table);
 }
 
-bool Translator::IsCalled(const ScopeRelation& relation, std::string_view schema,
-                          std::string_view name) const {
-  if (relation.name != name || schema.empty()) return relation.name == name;
-  return relation.table != nullptr &&
-         (TextOf(relation.table->schemaname) == schema || SchemaOf(relation) == schema);
+absl::StatusOr<const ScopeRelation*> Translator::FindQualifier(const PgQuery__ColumnRef& reference,
+                                                               const FromItem& from) {
+  assert(reference.n_fields > 1);
+  const std::string_view name = StringOf(reference.fields[reference.n_fields - 2]);
+  const std::string_view schema =
+      reference.n_fields > 2 ? StringOf(reference.fields[reference.n_fields - 3]) : "";
+  const auto is_in_schema = [&](const ScopeRelation& relation) {
+    return relation.table != nullptr &&
+           (TextOf(relation.table->schemaname) == schema || SchemaOf(relation) == schema);
+  };
+  const ScopeRelation* found = nullptr;
+  bool is_ambiguous = false;
+  for (const ScopeRelation& relation : from.relations) {
+    if (relation.name != name || (!schema.empty() && !is_in_schema(relation))) continue;
+    // See MakeCtid.
+    if (relation.table != nullptr && relation.table->location == reference.location)
+      return &relation;
+    is_ambiguous = found != nullptr;
+    found = &relation;
+  }
+  if (!is_ambiguous) return found;
+  return ErrorAt(reference.location, "42P09",
+                 StrCat("table reference \"", name, "\" is ambiguous"));
 }
 
 absl::Status Translator::UnknownColumn(const PgQuery__ColumnRef& column, const Scope& scope) {
@@ -145,8 +164,6 @@ absl::StatusOr<Expression> Translator::TranslateColumn(const PgQuery__ColumnRef&
   const std::string_view name = StringOf(column.fields[column.n_fields - 1]);
   const std::string_view relation_name =
       column.n_fields > 1 ? StringOf(column.fields[column.n_fields - 2]) : std::string_view();
-  const std::string_view schema =
-      column.n_fields > 2 ? StringOf(column.fields[column.n_fields - 3]) : std::string_view();
   bool has_relation = false;
   const ScopeRelation* whole = nullptr;  // a column of any level goes before it
   for (const Scope* at = scope; at != nullptr; at = at->outer) {
@@ -169,14 +186,9 @@ absl::StatusOr<Expression> Translator::TranslateColumn(const PgQuery__ColumnRef&
     if (relation_name.empty()) {
       is_clear = take(at->from->columns);
     } else {
-      for (const ScopeRelation& relation : at->from->relations) {
-        if (IsCalled(relation, schema, relation_name)) {
-          has_relation = true;
-          of = &relation;
-          is_clear = take(relation.columns);
-          break;
-        }
-      }
+      VARVE_ASSIGN_OR_RETURN(of, FindQualifier(column, *at->from));
+      has_relation = of != nullptr;
+      is_clear = !has_relation || take(of->columns);
     }
     if (!is_clear) {
       return ErrorAt(column.location, sqlstate::kAmbiguousColumn,

@@ -186,18 +186,12 @@ absl::Status Translator::AddStar(const PgQuery__ColumnRef& star, Scope* scope,
   if (star.n_fields > 1) {
     columns = nullptr;
     const std::string_view name = StringOf(star.fields[star.n_fields - 2]);
-    const std::string_view schema =
-        star.n_fields > 2 ? StringOf(star.fields[star.n_fields - 3]) : "";
     for (const Scope* at = scope; at != nullptr && columns == nullptr; at = at->outer) {
       if (at->from == nullptr) {
         continue;
       }
-      for (const ScopeRelation& relation : at->from->relations) {
-        if (IsCalled(relation, schema, name)) {
-          columns = &relation.columns;
-          break;
-        }
-      }
+      VARVE_ASSIGN_OR_RETURN(const ScopeRelation* const relation, FindQualifier(star, *at->from));
+      if (relation != nullptr) columns = &relation->columns;
     }
     if (columns == nullptr) {
       return ErrorAt(star.location, sqlstate::kUndefinedTable,

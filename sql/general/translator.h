@@ -184,9 +184,9 @@ class Translator {
                          const PgQuery__ColumnRef* reference);
   // Empty if it has none.
   std::string SchemaOf(const ScopeRelation& relation) const;
-  // `schema`: empty if the reference has none.
-  bool IsCalled(const ScopeRelation& relation, std::string_view schema,
-                std::string_view name) const;
+  // The relation that qualifies the reference. Null: it is not in `from`. 42P09: two are.
+  absl::StatusOr<const ScopeRelation*> FindQualifier(const PgQuery__ColumnRef& reference,
+                                                     const FromItem& from);
   absl::Status UnknownColumn(const PgQuery__ColumnRef& column, const Scope& scope);
   absl::StatusOr<Expression> RowOf(std::span<const Expression> fields, int32_t location);
   // The row of a relation is NULL where an outer join has none.
