@@ -4,6 +4,7 @@ import contextlib
 import ctypes
 import ctypes.util
 import io
+import weakref
 from collections import Counter
 from collections.abc import Callable, Iterator
 
@@ -69,9 +70,13 @@ def rows_of(copied: bytes) -> list[Row]:
 class Copied:
     """The result of a query. Its rows are decoded only to compare them, in any order, after the timing."""
 
-    def __init__(self, data: bytes, compared: Callable[[Row], object]) -> None:
-        """`compared` gives what must agree of a row; None leaves the row out."""
-        self.data, self._compared = data, compared
+    def __init__(self, buffer: io.BytesIO, compared: Callable[[Row], object]) -> None:
+        """The result ends at the buffer's position. `compared` gives what must agree of a row; None leaves it out."""
+        self._buffer, self._compared = buffer, compared
+
+    @property
+    def data(self) -> bytes:
+        return bytes(self._buffer.getbuffer()[:self._buffer.tell()])
 
     def _parts(self) -> Counter[object]:
         return Counter(part for part in map(self._compared, rows_of(self.data)) if part is not None)
@@ -88,6 +93,8 @@ class ReleasedClient:
         self._connection.autocommit = True
         self._cursor = self._connection.cursor()
         self._describer = Describer(self._connection.pgconn_ptr)
+        # Of results that are gone. Page faults in a new buffer would take as long as receiving a large result.
+        self._spare_buffers: list[io.BytesIO] = []
 
     def close(self) -> None:
         self._connection.close()
@@ -97,10 +104,13 @@ class ReleasedClient:
 
     def query(self, sql: str, compared: Callable[[Row], object] = tuple) -> Copied:
         columns = ", ".join(f'"{name}"' for name in self._describer.columns(sql))
-        copied = io.BytesIO()
+        buffer = self._spare_buffers.pop() if self._spare_buffers else io.BytesIO()
+        buffer.seek(0)
         self._cursor.copy_expert(
-            f'COPY (SELECT {columns} FROM ({sql}) AS __unnamed_subquery) TO STDOUT (FORMAT "binary")', copied)
-        return Copied(copied.getvalue(), compared)
+            f'COPY (SELECT {columns} FROM ({sql}) AS __unnamed_subquery) TO STDOUT (FORMAT "binary")', buffer)
+        result = Copied(buffer, compared)
+        weakref.finalize(result, self._spare_buffers.append, buffer)
+        return result
 
     def _begin(self) -> tuple[int, ...]:
         """The newest snapshot: its id, schema version, and next catalog and file ids."""
