@@ -4,7 +4,6 @@
 #include <cassert>
 #include <utility>
 
-#include "base/same_marks.h"
 #include "sql/joins/radix_sort.h"
 
 namespace varve::sql {
@@ -17,13 +16,19 @@ constexpr size_t kMostSharedRows = 8192;
 constexpr size_t kGatheredRowsPerPart = 256;
 constexpr size_t kMostGatheredRows = 16'384;
 
-ColumnShape ShapeOf(const ColumnVector& column) {
-  assert(column.size() > 0);
-  if (!AreAllSame(column.nulls())) return ColumnShape::kAny;
-  if (column.is_null(0) || (column.type() == PhysicalType::kBool && AreAllSame(column.bools())))
-    return ColumnShape::kConstant;
-  return column.type() == PhysicalType::kInt64 ? ColumnShape::kIntegersWithoutNull
-                                               : ColumnShape::kAny;
+// The numbers of joined rows in a source. They stay as they are if a part has no numbers for it.
+Selection RowsOfSource(const std::deque<ResultPart>& parts, size_t source,
+                       std::span<const PieceRow> joined) {
+  std::vector<const uint32_t*> numbers(parts.size());
+  std::ranges::transform(parts, numbers.begin(), [source](const ResultPart& part) {
+    const Selection& rows = part.joined.rows[source];
+    return rows.empty() ? nullptr : rows.data();
+  });
+  Selection rows(joined.size());
+  std::ranges::transform(joined, rows.begin(), [from = numbers.data()](PieceRow at) {
+    return from[at.piece] == nullptr ? at.row : from[at.piece][at.row];
+  });
+  return rows;
 }
 
 }  // namespace
@@ -106,10 +111,6 @@ void JoinResult::TakeFirstPart(ColumnBatch* batch) {
   if (next_ == 0) parts_.pop_front();
 }
 
-bool JoinResult::IsInPart(const ResultPart& part, size_t output) const {
-  return part.computed[output] != nullptr || plan_.outputs[output].column.source == 0;
-}
-
 const ColumnVector& JoinResult::ColumnOf(const ResultPart& part, size_t output) const {
   if (part.computed[output] != nullptr) return *part.computed[output];
   const auto [source, column] = plan_.outputs[output].column;
@@ -117,28 +118,34 @@ const ColumnVector& JoinResult::ColumnOf(const ResultPart& part, size_t output) 
   return from.column(sources_[source].slot_of[column]);
 }
 
-void JoinResult::CopyRows(ResultPart* part, std::span<const uint32_t> rows) {
-  for (size_t i = part->shapes.size(); i < types_.size(); ++i)
-    part->shapes.push_back(IsInPart(*part, i) ? ShapeOf(ColumnOf(*part, i)) : ColumnShape::kAny);
-  const JoinedBatch joined = part->joined.Select(rows);
-  for (size_t source = 1; source < joined.rows.size(); ++source) {
-    Selection& of_source = partners_[source];
-    of_source.insert(of_source.end(), joined.rows[source].begin(), joined.rows[source].end());
-  }
-  const Selection first_rows(rows.size(), 0);
+void JoinResult::FindPieces() {
   for (size_t i = 0; i < types_.size(); ++i) {
-    if (!IsInPart(*part, i)) continue;
-    const ColumnVector& from = ColumnOf(*part, i);
-    const std::span<const uint32_t> chosen =
-        part->computed[i] != nullptr || part->has_whole_batch ? rows : joined.rows.front();
-    switch (part->shapes[i]) {
-      case ColumnShape::kAny: AppendRows(from, chosen, unsorted_[i].get()); break;
-      case ColumnShape::kConstant: unsorted_[i]->AppendSelected(from, first_rows); break;
-      case ColumnShape::kIntegersWithoutNull:
-        std::ranges::transform(chosen, unsorted_[i]->GrowInt64s(rows.size()).begin(),
-                               [values = from.int64s()](uint32_t row) { return values[row]; });
-    }
+    std::optional<ColumnPieces>& pieces = pieces_.emplace_back();
+    if (parts_.front().computed[i] == nullptr && plan_.outputs[i].column.source != 0) continue;
+    std::vector<const ColumnVector*> columns(parts_.size());
+    std::ranges::transform(parts_, columns.begin(),
+                           [&](const ResultPart& part) { return &ColumnOf(part, i); });
+    pieces.emplace(std::move(columns));
   }
+}
+
+std::vector<PieceRow> JoinResult::LocateSortedRows(size_t count) {
+  const std::vector<int64_t> numbers(order_.data() + next_, order_.data() + next_ + count);
+  Selection by_number = SelectAll(count);
+  SortByIntegers(numbers, /*descending=*/false, by_number);
+  std::vector<PieceRow> rows(count);
+  uint32_t taken = 0;
+  int64_t first = 0;
+  for (uint32_t piece = 0; const ResultPart& part : parts_) {
+    const int64_t end = first + static_cast<int64_t>(part.joined.size);
+    for (; taken < count && numbers[by_number[taken]] < end; ++taken) {
+      rows[taken] = {piece, static_cast<uint32_t>(numbers[by_number[taken]] - first)};
+      order_[next_ + by_number[taken]] = taken;
+    }
+    first = end;
+    ++piece;
+  }
+  return rows;
 }
 
 // The rows are read in the order in which they are stored, and change places in a batch that fits
@@ -147,32 +154,26 @@ void JoinResult::GatherSortedRows() {
   const size_t count =
       std::min(std::clamp(parts_.size() * kGatheredRowsPerPart, kMostCopiedRows, kMostGatheredRows),
                order_.size() - next_);
-  const std::vector<int64_t> numbers(order_.data() + next_, order_.data() + next_ + count);
-  Selection by_number = SelectAll(count);
-  SortByIntegers(numbers, /*descending=*/false, by_number);
+  if (pieces_.empty()) FindPieces();
+  const std::vector<PieceRow> joined = LocateSortedRows(count);
+  gathered_ = next_ + count;
+  std::vector<Selection> of_source(parts_.front().joined.rows.size());
+  for (size_t source = 0; source < of_source.size(); ++source)
+    of_source[source] = RowsOfSource(parts_, source, joined);
+  std::vector<PieceRow> stored = joined;
+  for (size_t i = 0; !of_source.empty() && i < of_source.front().size(); ++i)
+    stored[i].row = of_source.front()[i];
   unsorted_.resize(types_.size());
   for (size_t i = 0; i < types_.size(); ++i) {
     if (unsorted_[i].use_count() != 1) unsorted_[i] = std::make_shared<ColumnVector>(types_[i]);
     unsorted_[i]->Clear();
-  }
-  partners_.assign(sources_.size(), {});
-  gathered_ = next_ + count;
-  uint32_t taken = 0;
-  int64_t first = 0;
-  for (ResultPart& part : parts_) {
-    const int64_t end = first + static_cast<int64_t>(part.joined.size);
-    Selection rows;
-    for (; taken < count && numbers[by_number[taken]] < end; ++taken) {
-      rows.push_back(static_cast<uint32_t>(numbers[by_number[taken]] - first));
-      order_[next_ + by_number[taken]] = taken;
+    if (const std::optional<ColumnPieces>& pieces = pieces_[i]) {
+      pieces->AppendRows(parts_.front().computed[i] != nullptr ? joined : stored,
+                         unsorted_[i].get());
+    } else {
+      AppendRows(ColumnOf(parts_.front(), i), of_source[plan_.outputs[i].column.source],
+                 unsorted_[i].get());
     }
-    if (!rows.empty()) CopyRows(&part, rows);
-    first = end;
-  }
-  for (size_t i = 0; i < types_.size(); ++i) {
-    if (IsInPart(parts_.front(), i)) continue;
-    AppendRows(ColumnOf(parts_.front(), i), partners_[plan_.outputs[i].column.source],
-               unsorted_[i].get());
   }
 }
 

@@ -9,25 +9,23 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "sql/joins/batch_evaluator.h"
+#include "sql/joins/column_pieces.h"
 
 namespace varve::sql {
 
 // Sorts row numbers of `keys`. Equal rows keep their order.
 void SortByKey(const JoinOrder& by, const ColumnVector& keys, Selection* order);
 
-// What is known of all rows of a column. It spares a sorted result one or two cache misses a value.
-enum class ColumnShape : uint8_t { kAny, kIntegersWithoutNull, kConstant };
-
 // What one batch of the first source adds to the result.
 struct ResultPart {
   ColumnBatch first_source;
   JoinedBatch joined;
   std::vector<std::shared_ptr<ColumnVector>> computed;  // by output; null for a stored column
-  std::vector<ColumnShape> shapes;                      // by output, once it is gathered
   // Set by JoinResult, which then drops the row numbers of the first source: they are 0, 1, …
   bool has_whole_batch = false;
 };
@@ -46,11 +44,11 @@ class JoinResult {
   bool Next(ColumnBatch* batch);
 
  private:
-  // Otherwise all parts share the column.
-  bool IsInPart(const ResultPart& part, size_t output) const;
   const ColumnVector& ColumnOf(const ResultPart& part, size_t output) const;
   void TakeFirstPart(ColumnBatch* batch);
-  void CopyRows(ResultPart* part, std::span<const uint32_t> rows);
+  void FindPieces();
+  // Locates the next `count` rows of the order, and renumbers them by their place in the answer.
+  std::vector<PieceRow> LocateSortedRows(size_t count);
   void GatherSortedRows();
   void TakeSortedRows(ColumnBatch* batch);
 
@@ -63,7 +61,8 @@ class JoinResult {
   Selection order_;
   size_t gathered_ = 0;
   std::vector<std::shared_ptr<ColumnVector>> unsorted_;  // shared with the batches returned
-  std::vector<Selection> partners_;                      // of the gathered rows, by source
+  // By output, with a piece for each part. nullopt: it is a column of a later source.
+  std::vector<std::optional<ColumnPieces>> pieces_;
 };
 
 }  // namespace varve::sql
