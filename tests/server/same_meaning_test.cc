@@ -23,8 +23,8 @@ TEST(SameMeaningTest, AScalarSubqueryAloneInAListIsOneValue) {
       "DELETE FROM m WHERE id IN ((SELECT id FROM m)::int)",
       "UPDATE m SET s = 'x' WHERE id = ANY (ARRAY[(SELECT id FROM m)])",
       "SELECT 1 = ANY (ARRAY[(SELECT 1 WHERE false)]) AS a, 1 IN ((SELECT 1)::int) AS b",
-      "SELECT a.id FROM m a JOIN m b USING (id) WHERE b.s NOT IN ((SELECT s FROM m LIMIT "
-      "0)::varchar)",
+      R"(SELECT a.id FROM m a JOIN m b USING (id)
+         WHERE b.s NOT IN ((SELECT s FROM m LIMIT 0)::varchar))",
       "SELECT * FROM m ORDER BY id",
   });
 }
@@ -76,11 +76,11 @@ TEST(SameMeaningTest, AChangeInWithHasTheScopeOfAnyQueryOfWith) {
   ExpectSame({
       "CREATE TABLE a (id int); CREATE TABLE b (id int)",
       fill,
-      "WITH a AS (DELETE FROM b RETURNING id) DELETE FROM public.a "
-      "WHERE EXISTS (SELECT FROM a WHERE a.id = public.a.id) RETURNING id",
+      R"(WITH a AS (DELETE FROM b RETURNING id) DELETE FROM public.a
+         WHERE EXISTS (SELECT FROM a WHERE a.id = public.a.id) RETURNING id)",
       fill,
-      "WITH x AS (SELECT id FROM a), a AS (DELETE FROM b RETURNING id), y AS (SELECT id FROM a) "
-      "SELECT (SELECT count(*) FROM x) AS x, (SELECT count(*) FROM y) AS y",
+      R"(WITH x AS (SELECT id FROM a), a AS (DELETE FROM b RETURNING id), y AS (SELECT id FROM a)
+         SELECT (SELECT count(*) FROM x) AS x, (SELECT count(*) FROM y) AS y)",
       fill,
       "WITH a AS (DELETE FROM b RETURNING id) DELETE FROM a RETURNING id",
       fill,
@@ -93,19 +93,19 @@ TEST(SameMeaningTest, AChangeInWithHasTheScopeOfAnyQueryOfWith) {
 TEST(SameMeaningTest, AnOuterColumnGoesBeforeARowOfThatName) {
   ExpectSame({
       kThreeRows,
-      "DELETE FROM m WHERE EXISTS (SELECT FROM (VALUES (2), (3)) s(n) WHERE n = id AND s IS NOT "
-      "NULL)",
-      "SELECT (SELECT id FROM (SELECT 1 AS z) id) AS id, (SELECT r FROM (SELECT 1) r) AS r FROM m "
-      "ORDER BY 1",
+      R"(DELETE FROM m
+         WHERE EXISTS (SELECT FROM (VALUES (2), (3)) s(n) WHERE n = id AND s IS NOT NULL))",
+      R"(SELECT (SELECT id FROM (SELECT 1 AS z) id) AS id, (SELECT r FROM (SELECT 1) r) AS r
+         FROM m ORDER BY 1)",
   });
 }
 
 TEST(SameMeaningTest, ATableMayBeCalledExcluded) {
   ExpectSame({
-      "CREATE TEMP TABLE excluded (id int PRIMARY KEY, v int); INSERT INTO excluded VALUES (1, "
-      "100)",
-      "INSERT INTO excluded AS e VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET v = excluded.v + e.v "
-      "RETURNING *",
+      R"(CREATE TEMP TABLE excluded (id int PRIMARY KEY, v int);
+         INSERT INTO excluded VALUES (1, 100))",
+      R"(INSERT INTO excluded AS e VALUES (1, 5)
+         ON CONFLICT (id) DO UPDATE SET v = excluded.v + e.v RETURNING *)",
   });
 }
 
@@ -149,18 +149,17 @@ TEST(SameMeaningTest, AQueryInWithRecursiveNeedNotBeRecursive) {
 
 TEST(SameMeaningTest, AWindowHasTheClausesOfAllThatItIsBasedOn) {
   ExpectSame({
-      "SELECT a, count(*) OVER v AS n, row_number() OVER (v ORDER BY a DESC) AS r, sum(a) OVER x "
-      "AS s "
-      "FROM generate_series(1, 5) a WINDOW w AS (PARTITION BY a % 2), v AS (w), x AS (v ORDER BY "
-      "a) ORDER BY a",
+      R"(SELECT a, count(*) OVER v AS n, row_number() OVER (v ORDER BY a DESC) AS r,
+         sum(a) OVER x AS s FROM generate_series(1, 5) a
+         WINDOW w AS (PARTITION BY a % 2), v AS (w), x AS (v ORDER BY a) ORDER BY a)",
   });
 }
 
 TEST(SameMeaningTest, AVolatileOperandIsEvaluatedOnce) {
   ExpectSame({
       "CREATE SEQUENCE once",
-      "SELECT CASE nextval('once') WHEN 2 THEN 'b' WHEN 1 THEN 'a' || n END AS c FROM (SELECT 1 n) "
-      "v",
+      R"(SELECT CASE nextval('once') WHEN 2 THEN 'b' WHEN 1 THEN 'a' || n END AS c
+         FROM (SELECT 1 n) v)",
       "SELECT nullif(nextval('once'), 3) AS n",
       "SELECT nextval('once') NOT IN (4, 3) AS n",
       "SELECT nextval('once') = ANY ('{1,2}') AS n",
@@ -176,8 +175,8 @@ TEST(SameMeaningTest, ADefaultDoesNotDependOnTheWritersSettings) {
       "CREATE SCHEMA other",
       "CREATE SEQUENCE other.q START 50",
       "CREATE SEQUENCE q START 5",
-      "CREATE TABLE z (a bigint DEFAULT nextval('Q') + 0 * nextval('q'::regclass), "
-      "t timestamptz DEFAULT '2020-01-01 00:00', d date DEFAULT DATE '01/02/2020')",
+      R"(CREATE TABLE z (a bigint DEFAULT nextval('Q') + 0 * nextval('q'::regclass),
+         t timestamptz DEFAULT '2020-01-01 00:00', d date DEFAULT DATE '01/02/2020'))",
       "SET search_path = other; SET TimeZone = 'Asia/Tokyo'; SET DateStyle = 'ISO, DMY'",
       "INSERT INTO public.z DEFAULT VALUES RETURNING a < 50 AS is_own, t, d",
       "DROP TABLE public.z; DROP SEQUENCE public.q",
@@ -188,8 +187,8 @@ TEST(SameMeaningTest, ADefaultDoesNotDependOnTheWritersSettings) {
 
 TEST(SameMeaningTest, AParameterKeepsItsEra) {
   ExpectSame({
-      "PREPARE era(date, timestamp, timestamptz) AS SELECT $1 + 1 AS d, greatest($2) AS t, "
-      "greatest($3) AS z",
+      R"(PREPARE era(date, timestamp, timestamptz) AS
+         SELECT $1 + 1 AS d, greatest($2) AS t, greatest($3) AS z)",
       "EXECUTE era('0044-03-15 BC', '0044-03-15 12:00 BC', '0001-01-01 00:00+00 BC')",
       "EXECUTE era('12345-01-01', 'infinity', '-infinity')",
   });
