@@ -110,9 +110,7 @@ class LockingClauses {
     std::vector<PgQuery__Node*> needed;
     for (auto it = surroundings_.named.rbegin(); it != surroundings_.named.rend(); ++it) {
       const PgQuery__CommonTableExpr& named = *(*it)->common_table_expr;
-      const auto is_named = [&](const PgQuery__RangeVar* name) {
-        return TextOf(name->schemaname).empty() && TextOf(name->relname) == TextOf(named.ctename);
-      };
+      const auto is_named = [&](const PgQuery__RangeVar* name) { return NamesQuery(*name, named); };
       if (std::erase_if(read, is_named) == 0) continue;
       if (named.ctequery->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
         return RefuseFeature("a locking query that reads the result of a change in WITH",

@@ -22,6 +22,10 @@ bool MayReadContents(const ObjectRights& objects, int64_t table) {
   return (objects.Of(table) & privilege::kSelect) != 0 || objects.IsUnused(table);
 }
 
+// The orphan query reads these, and a user's own query that does looks the same.
+constexpr std::string_view kKeeperScan =
+    "file cleanup, or the paths of delete files without their begin_snapshot or end_snapshot";
+
 // A ref's keeper rows name the files of main and of other refs. Without them, the client would
 // delete these as orphans.
 absl::Status CheckMaySeeKeeperRows(const LakeRights& rights, const RelationSchema& relation,
@@ -31,7 +35,8 @@ absl::Status CheckMaySeeKeeperRows(const LakeRights& rights, const RelationSchem
     return absl::OkStatus();
   }
   return absl::PermissionDeniedError(
-      "permission denied for file cleanup: on a branch or tag, this needs SELECT on all of main");
+      StrCat("permission denied for ", kKeeperScan,
+             ": on a branch or tag, this needs SELECT on all of main"));
 }
 
 // Decides on the rows of one relation.
@@ -248,10 +253,9 @@ absl::StatusOr<std::unique_ptr<RowScan>> PermittedRows::Scan(const RelationRef& 
     return rows_.Scan(relation, std::move(options), at);
   }
   // Both are part of the orphan query. The client would delete every file that it is not shown.
-  if (relation->id == kFilesScheduledForDeletion ||
-      (relation->id == kDeleteFile && ShowsKeeperRows(*relation, options))) {
-    return CheckReadsAll("file cleanup");
-  }
+  if (relation->id == kFilesScheduledForDeletion) return CheckReadsAll("file cleanup");
+  if (relation->id == kDeleteFile && ShowsKeeperRows(*relation, options))
+    return CheckReadsAll(kKeeperScan);
   if (!relation->dynamic && !may_read()) {
     return absl::PermissionDeniedError(StrCat("permission denied for table ", relation->name));
   }

@@ -95,6 +95,17 @@ class AccessTest(unittest.TestCase):
         self.assert_rows(reader, "sales.events", 202)
         self.assert_rows(boss, "hr.pay", 103)
 
+    def test_a_denied_scan_of_paths_names_the_columns_that_allow_it(self):
+        self.fill().sql("DELETE FROM sales.orders WHERE id < 50; DELETE FROM hr.pay WHERE id < 50")
+        self.user("rita", "SELECT ON sales.orders")
+
+        def select(columns):
+            return subprocess.run(["psql", "-XAt", self.login("rita"), "-c",
+                                   f"SELECT {columns} FROM ducklake_delete_file"], capture_output=True, text=True)
+
+        self.assertRegex(select("path").stderr, "permission denied for .* without their begin_snapshot")
+        self.assertEqual(len(select("path, begin_snapshot").stdout.splitlines()), 1)
+
     def test_insert_without_select(self):
         boss = self.fill()
         appender = self.user("abe", "INSERT ON sales.events")
