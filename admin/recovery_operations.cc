@@ -109,10 +109,14 @@ absl::StatusOr<Report> RunUndo(const Call& call, const Context& context, Catalog
 
 absl::StatusOr<Report> RunRetract(const Call& call, const Context& /*context*/, Catalog* catalog) {
   VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*catalog->LatestState()), kNoLake));
-  return ReportOf(RetractNamed(catalog, call.Text("commit"),
-                               {.rows_only = call.Boolean("rows_only"),
-                                .table = call.Text("of_table"),
-                                .dry_run = call.is_dry_run()}));
+  const absl::StatusOr<RetractionReport> retraction =
+      RetractNamed(catalog, call.Text("commit"),
+                   {.rows_only = call.Boolean("rows_only"),
+                    .table = call.Text("of_table"),
+                    .dry_run = call.is_dry_run()});
+  VARVE_ASSIGN_OR_RETURN(Report report, ReportOf(retraction));
+  report.warnings = retraction->warnings;
+  return report;
 }
 
 absl::StatusOr<Report> RunRelocate(const Call& call, const Context& /*context*/, Catalog* catalog) {
@@ -215,8 +219,8 @@ To restore a backup, see 'varve checkpoint'.)"}}),
                        .is_positional = true,
                        .is_required = true},
                       {"rows_only", &kBoolean, "", "retract data changes and keep DDL"},
-                      {"of_table", &kText, "NAME", "retract only this table's data changes",
-                       "table"},
+                      {"of_table", &kText, "NAME",
+                       "retract only this table's data changes (current name)", "table"},
                       kDryRun},
        .role = Role::kWriter,
        .access = Access::kWriteUnlessDryRun,

@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/action.h"
 #include "catalog/audit.h"
 #include "catalog/audit_actions.h"
 #include "catalog/changes_made.h"
@@ -211,6 +212,24 @@ absl::Status NoteForgottenOnMain(const Catalog& catalog, const std::vector<RowEd
     NoteForgottenFiles(&commit);
     return absl::OkStatus();
   }});
+}
+
+// Tells which table had the name at the snapshot, if it is not the one that has it now.
+std::optional<std::string> DescribeFormerTable(const Catalog& catalog, SnapshotId snapshot,
+                                               std::string_view name) {
+  const absl::StatusOr<ReadView> then = catalog.At(snapshot);
+  if (name.empty() || !then.ok()) return std::nullopt;
+  const auto former_names = NameIndex::Load(*then);
+  const auto names = NameIndex::Load(catalog.Current());
+  if (!former_names.ok() || !names.ok()) return std::nullopt;
+  const absl::StatusOr<TableName> former = (*former_names)->FindTable(name);
+  const absl::StatusOr<TableName> present = (*names)->FindTable(name);
+  if (!former.ok() || (present.ok() && present->id == former->id)) return std::nullopt;
+  const std::vector<TableName> tables = (*names)->Tables();
+  const auto renamed = std::ranges::find(tables, former->id, &TableName::id);
+  return StrCat("a retraction uses current names, and table ", ShownPath(former->path),
+                " of snapshot ", snapshot, " is now ",
+                renamed == tables.end() ? "dropped" : ShownPath(renamed->path));
 }
 
 class Retraction {
@@ -560,11 +579,17 @@ absl::Status Retraction::AddSnapshot(const ReadView& view, Commit* commit) {
 
 absl::StatusOr<RetractionReport> Retract(Catalog* catalog, SnapshotId snapshot,
                                          const RetractionOptions& options) {
+  const std::optional<std::string> former = DescribeFormerTable(*catalog, snapshot, options.table);
+  const std::string hint = former.has_value() ? StrCat("; ", *former) : "";
   absl::StatusOr<RetractionReport> report = Retraction(snapshot, options).Run(catalog);
   if (absl::IsFailedPrecondition(report.status()) || absl::IsOutOfRange(report.status())) {
     return absl::FailedPreconditionError(
-        StrCat("snapshot ", snapshot, " cannot be retracted: ", MessageOf(report.status())));
+        StrCat("snapshot ", snapshot, " cannot be retracted: ", MessageOf(report.status()), hint));
   }
+  if (!former.has_value()) return report;
+  if (absl::IsNotFound(report.status()))
+    return absl::NotFoundError(StrCat(MessageOf(report.status()), hint));
+  if (report.ok()) report->warnings.push_back(*former);
   return report;
 }
 

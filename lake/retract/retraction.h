@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
@@ -38,6 +39,7 @@ struct RetractionReport {
     uint64_t restored = 0;
   };
   std::map<std::string, Versions> changes;  // by relation
+  std::vector<std::string> warnings;
 };
 
 // Errors, after which nothing has changed: NotFound (no such snapshot); FailedPrecondition (a later

@@ -446,6 +446,22 @@ class UndoTest(MergeCase):
         self.varve("retract", "3", "--table=t")
         self.assertEqual(self.on("m", "FROM t UNION ALL FROM u"), [])
 
+    def test_a_retraction_says_if_the_name_meant_another_table_at_its_snapshot(self):
+        self.start("CREATE TABLE t(i INT); CREATE TABLE u(i INT); CREATE TABLE v(i INT);"
+                   "BEGIN; INSERT INTO t VALUES (1); INSERT INTO u VALUES (2); INSERT INTO v VALUES (3); COMMIT;"
+                   "ALTER TABLE t RENAME TO old; ALTER TABLE u RENAME TO t; DROP TABLE v; CREATE TABLE v(i INT)")
+        for name, message in (("u", 'table "main"."u" of snapshot 4 is now "main"."t"'),
+                              ("v", 'changed no rows.*table "main"."v" of snapshot 4 is now dropped')):
+            self.assertRaisesRegex(CommandError, message, self.varve, "retract", "4", f"--table={name}")
+
+        def warnings(*flags):
+            return self.server.run("retract", "4", *flags, lake=self.lake).stderr
+
+        self.assertEqual(warnings("--table=old", "--dry-run"), "")
+        for flags in ["--dry-run"], []:
+            self.assertIn('table "main"."t" of snapshot 4 is now "main"."old"', warnings("--table=t", *flags))
+        self.assertEqual(self.on("m", "FROM old UNION ALL FROM t"), [(1,)])
+
     def test_a_diff_does_not_list_what_main_has_retracted(self):
         self.diverge("DELETE FROM t WHERE i = 21", MISTAKES["insert"], START)
         self.varve("retract", str(self.head("m")))
