@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(Varve VERSION 0.5.0 LANGUAGES C CXX
+project(Varve VERSION 0.6.0 LANGUAGES C CXX
         DESCRIPTION "A versioned catalog for lakehouses")
 
 set(CMAKE_CXX_STANDARD 20)

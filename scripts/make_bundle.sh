@@ -35,7 +35,7 @@ packages_of() {
 
 DESTDIR="$root" "$here/scripts/install.sh" "$build" "$duckdb/libduckdb.so" ""
 install -m 644 "$duckdb"/libduckdb*.so "$libraries"
-install -D -m 644 -t "$root/share/doc/varve" "$here"/{LICENSE,README.md,CONTRIBUTING.md}
+install -D -m 644 -t "$root/share/doc/varve" "$here"/{LICENSE,README.md,CHANGELOG.md,CONTRIBUTING.md}
 cp -r "$here"/{docs,deploy} "$root/share/doc/varve"
 [[ -f $duckdb/LICENSE ]] || fail "$duckdb/LICENSE is missing: run scripts/install_duckdb.sh"
 install -D -m 644 "$duckdb/LICENSE" "$licenses/duckdb"

@@ -307,6 +307,23 @@ class ReleaseA90f1a0RefsTest(Format3Test):
     archive = "refs.tar.zst"
 
 
+class ReleaseFd83096Test(Release9244bd1Test):
+    release = "fd83096"
+
+    def tables(self, export):
+        """This release's export leaves out the changes of expired snapshots, which are served until their excision."""
+        tables = super().tables(export)
+        if export == "served":
+            changes = tables["ducklake_snapshot_changes"]
+            changes[:] = [row for row in changes if row.partition(",")[0] not in self.expired_snapshots]
+        return tables
+
+
+class ReleaseFd83096RefsTest(Format3Test):
+    release = "fd83096"
+    archive = "refs.tar.zst"
+
+
 class CheckpointFormat3Test(SampleTest):
     """See make_schemas_sample.sh."""
 
@@ -318,6 +335,11 @@ class CheckpointFormat3Test(SampleTest):
         query = "SELECT n, value FROM state.runs, ducklake.ducklake_metadata WHERE key = 'data_path'"
         self.assertEqual(csv_rows(self.varve("sql", "--format=csv", "-c", query).stdout),
                          [{"n": "7", "value": "/data/ducklake/"}])
+
+
+class ReleaseFd83096SchemasTest(CheckpointFormat3Test):
+    release = "fd83096"
+    archive = "schemas.tar.zst"
 
 
 class UnknownVersionTest(SampleTest):
