@@ -1,6 +1,7 @@
 """A served folder of lakes, DuckDB shells attached to it, and varve commands, for tests with the real client.
 
 $VARVE names the varve program and $DUCKDB a DuckDB shell with the ducklake and postgres extensions.
+A test whose outcome depends on the client asks `client_version()`, as in `if client_version() >= (2, 0)`.
 
     with Server() as server:
         duck = server.attach("sales")
@@ -11,6 +12,7 @@ $VARVE names the varve program and $DUCKDB a DuckDB shell with the ducklake and 
 
 import atexit
 import contextlib
+import functools
 import json
 import os
 import re
@@ -54,6 +56,17 @@ def program(variable):
         raise RuntimeError(f"${variable} must name a program, found {os.environ.get(variable)!r}; "
                            "`make test` and `make test-client` set it")
     return os.path.abspath(path)
+
+
+def client_version(variable="DUCKDB"):
+    """The release of the DuckDB shell that an environment variable names, such as (2, 0, 1)."""
+    return version_of_shell(program(variable))
+
+
+@functools.cache
+def version_of_shell(path):
+    printed = subprocess.run([path, "-version"], capture_output=True, text=True, check=True, timeout=TIMEOUT_SECONDS)
+    return tuple(map(int, re.match(r"v(\d+)\.(\d+)\.(\d+)", printed.stdout).groups()))
 
 
 def run_varve(*arguments, stdin=""):
@@ -115,19 +128,23 @@ class DuckDb:
 
     Checking the extensions' signatures takes a second at each start. So the process of a closed shell serves the next
     one, if it is as new once its databases are detached.
+
+    `variable` is the environment variable that names the program. A warning is no error: `warnings` collects the texts.
     """
 
     END = b"-- end of output --\n"
+    WARNING = re.compile(r"\x1b\[90mWARNING:\n\x1b\[00m\x1b\[90m(.*?)\n\n\x1b\[00m", re.DOTALL)
     STATE = """SELECT name, value FROM duckdb_settings() WHERE name NOT IN ('search_path', 'schema')
         UNION ALL SELECT 'secret', name FROM duckdb_secrets() UNION ALL SELECT 'variable', name FROM duckdb_variables()
         UNION ALL SELECT 'statement', name FROM duckdb_prepared_statements()
         UNION ALL SELECT 'table', table_name FROM information_schema.tables ORDER BY ALL"""
     MOST_IDLE = 8
-    idle = []  # each: the environment, the process and its state when it was new
+    idle = []  # each: the program with its environment, the process and its state when it was new
     idle_lock = threading.Lock()
 
-    def __init__(self):
-        self.environment, self.is_busy = (dict(os.environ), os.getcwd()), False
+    def __init__(self, variable="DUCKDB"):
+        self.environment, self.is_busy = (program(variable), dict(os.environ), os.getcwd()), False
+        self.version, self.warnings = client_version(variable), []
         with self.idle_lock:
             for entry in self.idle:
                 if entry[0] == self.environment:
@@ -135,15 +152,17 @@ class DuckDb:
                     _, self.process, self.first_state = entry
                     return
         # scripts/install_client.sh has checked the extensions' signatures, which takes most of a start.
-        self.process = subprocess.Popen([program("DUCKDB"), "-batch", "-unsigned", "-init", os.devnull],
+        self.process = subprocess.Popen([program(variable), "-batch", "-jsonlines", "-unsigned", "-init", os.devnull],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self._exchange(".bail off\n.mode jsonlines")
+        self._exchange(".bail off")
         self.sql("SET autoinstall_known_extensions = false; SET threads = 1; LOAD ducklake; LOAD postgres")
         self.first_state = self.sql(self.STATE)
 
     def sql(self, statements):
         """Runs complete statements and returns the rows of all of them as tuples of JSON values."""
-        lines = [line for line in self._exchange(statements + "\n;").split("\n") if line]
+        output = self._exchange(statements + "\n;")
+        self.warnings += self.WARNING.findall(output)
+        lines = [line for line in self.WARNING.sub("", output).split("\n") if line]
         errors = [line for line in lines if not line.startswith("{")]
         if errors:
             raise CommandError(statements, "\n".join(errors))
