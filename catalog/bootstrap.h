@@ -13,6 +13,8 @@
 
 namespace varve {
 
+class Catalog;
+
 struct NewCatalogOptions {
   std::string data_path;  // "…/": where the lake keeps its files; a missing slash is added
   bool encrypted = false;
@@ -33,6 +35,11 @@ absl::Status CreateCatalog(const std::string& path, const NewCatalogOptions& opt
 // it creates them (row_transaction.h), as it does in an empty database. Until then CheckHasLake
 // says so. Errors: as above.
 absl::Status CreateBlankCatalog(const std::string& path);
+
+// Gives an open catalog the lake that CreateCatalog would make, in one commit. Its users and its
+// own tables stay. Errors: AlreadyExists if it has one of DuckLake's relations, InvalidArgument as
+// above, and those of RowTransaction::Commit.
+absl::Status CreateLakeIn(Catalog* catalog, const NewCatalogOptions& options);
 
 // Where a new lake keeps its files if nobody says: beside its catalog, and meant from wherever that
 // is opened.

@@ -19,13 +19,16 @@ namespace varve {
 
 // What new catalogs are, and what entities.proto describes.
 inline constexpr std::string_view kNewestDuckLake = "1.1";
+// The newest version that every supported client reads and writes. The server creates lakes in it.
+inline constexpr std::string_view kCommonDuckLake = "1.0";
 // What a catalog has whose relation directory does not describe a built-in relation.
 inline constexpr std::string_view kUndescribedDuckLake = "1.0";
 
 // Ends the errors that a client meets when it creates or migrates to a later version.
 inline constexpr std::string_view kLaterDuckLakeAdvice =
-    "this release serves DuckLake up to 1.1: attach with DUCKLAKE_VERSION '1.0' and without "
-    "AUTOMATIC_MIGRATION, or use a newer varve";
+    "this release serves DuckLake up to 1.1. To create a lake, add the option DUCKLAKE_VERSION "
+    "'1.0' to ATTACH, or start the server with 'varve serve --data-path=PATH'. To open a lake that "
+    "exists, attach it without AUTOMATIC_MIGRATION. For a later version, use a newer varve";
 
 // Position of a version on the line 0.3-dev < 0.3 < 0.4-dev < 0.4 < 1.0 < 1.1-dev < 1.1.
 struct DuckLakeVersion {

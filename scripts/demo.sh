@@ -28,7 +28,7 @@ show() {
 # duck <database> <flag of the output format> <statements>
 duck() {
   "$DUCKDB" -bail -init /dev/null "$2" -c "SET autoinstall_known_extensions = false;
-    ATTACH 'ducklake:postgres:host=127.0.0.1 port=$port dbname=$1' AS lake (DATA_PATH '$work/data/');
+    ATTACH 'ducklake:postgres:host=127.0.0.1 port=$port dbname=$1' AS lake;
     USE lake; $3" </dev/null
 }
 
@@ -48,8 +48,8 @@ orders() {
 }
 
 tell "1. Start a server, attach DuckDB, and write a table."
-echo '$ varve serve &'
-"$VARVE" serve --listen=127.0.0.1:0 >"$work/ready" 2>"$work/log" &
+echo "\$ varve serve --data-path=$work/data/ &"
+"$VARVE" serve --data-path="$work/data/" --listen=127.0.0.1:0 >"$work/ready" 2>"$work/log" &
 server=$!
 trap 'kill "$server" 2>/dev/null || true; wait "$server" || true; rm -rf "$work"' EXIT
 until grep -qs '^ready:' "$work/ready"; do
@@ -57,7 +57,7 @@ until grep -qs '^ready:' "$work/ready"; do
   sleep 0.1
 done
 port="$(sed -n 's/^ready:.*://p' "$work/ready")"
-echo "duckdb> ATTACH 'ducklake:postgres:host=127.0.0.1 port=$port dbname=lake' AS lake (DATA_PATH '$work/data/'); USE lake;"
+echo "duckdb> ATTACH 'ducklake:postgres:host=127.0.0.1 port=$port dbname=lake' AS lake; USE lake;"
 sql lake "CREATE TABLE orders (id INT, item TEXT, amount INT)"
 sql lake "INSERT INTO orders VALUES (1, 'kayak', 900), (2, 'paddle', 80), (3, 'rope', 15)"
 orders lake 1,kayak,900 2,paddle,80 3,rope,15
@@ -85,7 +85,7 @@ orders lake 1,kayak,900 2,paddle,70 3,rope,15 4,tent,300
 cat <<EOF
 
 # Now with your own DuckDB (docs/getting-started.md):
-\$ $VARVE serve --catalog=lake.varve --http=127.0.0.1:9477
+\$ $VARVE serve --catalog=lake.varve --data-path=data/ --http=127.0.0.1:9477
 INSTALL ducklake; INSTALL postgres;
-ATTACH 'ducklake:postgres:host=127.0.0.1 port=5477 dbname=lake' AS lake (DATA_PATH '/var/tmp/lake-data/');
+ATTACH 'ducklake:postgres:host=127.0.0.1 port=5477 dbname=lake' AS lake;
 EOF

@@ -1,6 +1,6 @@
 file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cc")
 # These commands stand on rooms that may be left out (VARVE_SQL).
-set(sql_commands config_command.cc serve_command.cc serve_config.cc serve_flags.cc server_log.cc
+set(sql_commands config_command.cc serve_command.cc serve_config.cc serve_data_path.cc serve_flags.cc server_log.cc
   client_copy.cc command_process.cc file_output.cc line_editor.cc pager.cc parquet_writer.cc served_session.cc sql_command.cc
   sql_completion.cc sql_connection.cc sql_error_text.cc sql_shell.cc
   sql_shell_commands.cc statement_runner.cc statement_splitter.cc)

@@ -32,6 +32,7 @@
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/serve_config.h"
+#include "tools/serve_data_path.h"
 #include "tools/serve_flags.h"
 #include "web/iceberg/responses.h"
 #include "web/iceberg/rest_catalog.h"
@@ -130,6 +131,10 @@ absl::StatusOr<bool> Serve(Serving* serving, const Signals& signals) {
   serving->server.slow_statement = serving->live.slow_statement;
   PeriodicTask closing_deadline;  // outlives the service
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<LakeService> service, LakeService::Open(lakes));
+  // When the catalog is opened again, its lake may have been relocated or dropped on purpose.
+  if (!serving->data_path.empty() && !serving->has_served) {
+    VARVE_RETURN_IF_ERROR(EnsureLake(*service, serving->data_path));
+  }
   absl::StatusOr<std::unique_ptr<Server>> started = Server::Start(service.get(), serving->server);
   VARVE_RETURN_IF_ERROR(AsUsageError(AsRefusal(started.status())));
   std::unique_ptr<Server> server = *std::move(started);
@@ -269,9 +274,10 @@ Command ServeCommand() {
       .summary = "run the catalog server for DuckDB and other PostgreSQL clients",
       .details =
           "DuckDB attaches the lake as a PostgreSQL catalog:\n"
-          "  ATTACH 'ducklake:postgres:host=127.0.0.1 port=5477 dbname=lake' AS lake\n"
-          "    (DATA_PATH '/var/tmp/lake-data/');\n"
-          "For a lake you want to keep, use a permanent absolute path or a bucket URL.\n"
+          "  ATTACH 'ducklake:postgres:host=127.0.0.1 port=5477 dbname=lake' AS lake;\n"
+          "With --data-path, the server creates a missing lake in DuckLake 1.0, which DuckDB 1.5\n"
+          "and later can write, and does not start if the lake has another data path. Without\n"
+          "it, the first client creates the lake, with the option DATA_PATH of ATTACH.\n"
           "A missing catalog is created. With --lakes, the database name selects the lake. Until\n"
           "a user exists ('varve user'), only local clients are served, without authentication.\n"
           "The server prints 'ready:' once it accepts connections, flushes and compacts in the\n"

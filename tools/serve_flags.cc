@@ -17,6 +17,7 @@
 #include "sql/limits/machine_resources.h"
 #include "tools/command_process.h"
 #include "tools/flags.h"
+#include "tools/serve_data_path.h"
 #include "web/iceberg/rest_catalog.h"
 
 DEFINE_string(listen, "127.0.0.1:5477", "where clients reach the server");
@@ -234,6 +235,16 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   return options;
 }
 
+absl::StatusOr<std::string> ChosenServedDataPath() {
+  if (FLAGS_data_path.empty()) return "";
+  if (!FLAGS_lakes.empty()) {
+    return UsageError(
+        "--data-path is the folder of one lake, so it needs --catalog. With --lakes, create each "
+        "lake by ATTACH … (DATA_PATH '…')");
+  }
+  return ResolveDataPath(FLAGS_data_path);
+}
+
 // nullopt: there is no Iceberg catalog.
 absl::StatusOr<std::optional<iceberg::ServeOptions>> ChosenIceberg() {
   if (FLAGS_iceberg.empty() && FLAGS_iceberg_https.empty()) {
@@ -283,6 +294,7 @@ absl::StatusOr<ServeSettings> ChosenServeSettings() {
   VARVE_ASSIGN_OR_RETURN(settings.live, ChosenLiveSettings());
   VARVE_ASSIGN_OR_RETURN(settings.server, ChosenServerOptions());
   VARVE_ASSIGN_OR_RETURN(settings.lakes, ChosenLakes());
+  VARVE_ASSIGN_OR_RETURN(settings.data_path, ChosenServedDataPath());
   VARVE_ASSIGN_OR_RETURN(settings.iceberg, ChosenIceberg());
   settings.lakes.memrowset_bytes = lake_memory / 4;
   if (settings.iceberg.has_value())
@@ -294,6 +306,7 @@ std::vector<CommandFlag> ServeFlags() {
   return {
       {"config", "FILE", "read these flags from a TOML file; those given here take precedence"},
       kCatalogFlag,
+      {"data_path", "PATH", "create a missing lake, with its files in this folder or bucket"},
       {"lakes", "DIR", "serve every lake in this folder, instead of --catalog"},
       {"close_after", "DURATION",
        "with --lakes: close a lake that has had no client for so long; default: 1m"},

@@ -37,6 +37,7 @@ struct LiveSettings {
 struct ServeSettings {
   LiveSettings live;
   LakeServiceOptions lakes;
+  std::string data_path;  // from ResolveDataPath; empty: a client creates the lake
   ServerOptions server;
   SiteAddresses page;
   bool authenticates_metrics = false;
