@@ -13,10 +13,13 @@ class DuckDb:
     END = "-- end of output --\n"
 
     def __init__(self, program: str, conninfo: str, data_path: Path | str) -> None:
-        self.attach = f"ATTACH 'ducklake:postgres:{conninfo}' AS lake (DATA_PATH '{data_path}/')"
         self._shell = subprocess.Popen([program, "-batch", "-csv", "-noheader"], text=True, stdin=subprocess.PIPE,
                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.run(f".bail off\n{self.attach}")
+        self.attach = f"ATTACH 'ducklake:postgres:{conninfo}' AS lake (DATA_PATH '{data_path}/')"
+        # The SQL that fills the lakes is written for DuckLake 1.0, which is all that DuckDB 1.5 creates.
+        if not self.run(".bail off\nSELECT version()").startswith("v1."):
+            self.run("LOAD ducklake; SET ducklake_default_version = '1.0'")
+        self.run(self.attach)
 
     def attempt(self, sql: str) -> str:
         """The output, which may be an error."""
