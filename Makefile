@@ -23,15 +23,20 @@ TESTS ?= *
 SOAK_MINUTES ?= 10
 
 # The DuckDB that tests, benchmarks and the demo attach: a release of scripts/clients/, unless DUCKDB names a shell.
+# Likewise, the tests of Python use that release's module, unless DUCKDB_PYTHON names a Python that has another.
+# For example: make test DUCKDB=/path/to/duckdb DUCKDB_PYTHON=/path/to/python
 DEFAULT_CLIENT := 1.5.5
 OLDEST_CLIENT := 1.5.2
 CLIENT ?= $(DEFAULT_CLIENT)
 installed_client = $(CURDIR)/build/third_party/client-$(1)/duckdb
 CLIENT_SHELL := $(if $(DUCKDB),$(abspath $(shell command -v "$(DUCKDB)")),$(call installed_client,$(CLIENT)))
-WITH_CLIENT := AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" DUCKDB="$(CLIENT_SHELL)"
+CLIENT_PYTHON := $(if $(DUCKDB_PYTHON),$(abspath $(shell command -v "$(DUCKDB_PYTHON)")),$(dir $(call installed_client,$(CLIENT)))python)
+CLIENT_PROGRAMS := DUCKDB="$(CLIENT_SHELL)" DUCKDB_PYTHON="$(CLIENT_PYTHON)"
+WITH_CLIENT := AWS_EC2_METADATA_DISABLED=true VARVE="$(CURDIR)/build/release/bin/varve" $(CLIENT_PROGRAMS)
 
 .PHONY: build programs install wheel dist deb test test-slow test-client test-ecosystem test-asan test-tsan fuzz soak demo bench bench-client lint format
-.PHONY: build-packages packaging-packages packages pyiceberg ducklakepy wheel-tools test-packages client quick-start-clients
+.PHONY: build-packages packaging-packages packages pyiceberg ducklakepy wheel-tools test-packages
+.PHONY: client client-python duckdb-module quick-start-clients
 # Prerequisites run in order: apt takes one caller at a time, and a client that cannot be installed ends a target early.
 .NOTPARALLEL:
 .DEFAULT_GOAL := build
@@ -61,6 +66,19 @@ quick-start-clients:
 	@scripts/install_client.sh $(DEFAULT_CLIENT)
 	@scripts/install_client.sh $(OLDEST_CLIENT)
 
+client-python:
+ifeq ($(DUCKDB_PYTHON),)
+	@scripts/install_client.sh $(CLIENT)
+else
+	@"$(CLIENT_PYTHON)" -c 'import duckdb; duckdb.connect().execute("LOAD ducklake; LOAD postgres")' || { \
+	  echo "DUCKDB_PYTHON=$(DUCKDB_PYTHON) does not work: name a Python whose module duckdb has the ducklake and" \
+	    "postgres extensions, or leave DUCKDB_PYTHON out" >&2; exit 2; }
+endif
+
+# The module of DuckDB 2.0.1 alone, for those tests of the Python package that need no extension.
+duckdb-module: packages
+	@scripts/install_python_packages.sh duckdb-2.0.1 --only-binary=:all: --requirement=scripts/clients/modules/2.0.1.txt
+
 PYICEBERG_PACKAGES := pyiceberg==0.12.0 pyarrow==27.0.0 pydantic==2.14.4
 pyiceberg: packages
 	@scripts/install_python_packages.sh pyiceberg $(PYICEBERG_PACKAGES)
@@ -71,7 +89,7 @@ ducklakepy: packages
 	@scripts/install_python_packages.sh ducklakepy $(DUCKLAKEPY_PACKAGES)
 
 wheel-tools: packages
-	@scripts/install_python_packages.sh wheel-tools auditwheel==6.4.2 pytest==8.4.2
+	@scripts/install_python_packages.sh wheel-tools auditwheel==6.4.2 pytest==8.4.2 pandas==3.1.2 numpy==2.4.6
 
 # Large optional dependencies of tests, which are skipped without them: an object store, drivers, a browser, PyIceberg.
 test-packages: packages pyiceberg
@@ -116,10 +134,10 @@ dist: packaging-packages programs
 deb: packaging-packages programs
 	@scripts/make_deb.sh build/release $(LIBDUCKDB) build
 
-test: client quick-start-clients packages pyiceberg ducklakepy wheel-tools
+test: client client-python quick-start-clients packages duckdb-module pyiceberg ducklakepy wheel-tools
 	$(call build,release)
 	@echo "== test"
-	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release --label-exclude slow; status=$$?; \
+	@JOBS=$(JOBS) $(CLIENT_PROGRAMS) scripts/run_tests.sh release --label-exclude slow; status=$$?; \
 	  printf '%s\n' "== not run by make test" \
 	    "make test-slow        the slowest tests with the model client and with PostgreSQL" \
 	    "make test-client      the rest of tests/client, with more random histories and pairs" \
@@ -136,12 +154,12 @@ test-slow: client packages
 	@JOBS=$(JOBS) DUCKDB="$(CLIENT_SHELL)" scripts/run_tests.sh release --label-regex slow
 
 # The modules of tests/client that make test does not run in full; with another client than the default, all.
-# Two modules choose their own clients.
-CLIENT_TESTS := $(filter-out quick_start_test oldest_client_test,$(sort $(basename $(notdir $(wildcard tests/client/*_test.py)))))
+# One module chooses its own client.
+CLIENT_TESTS := $(filter-out oldest_client_test,$(sort $(basename $(notdir $(wildcard tests/client/*_test.py)))))
 ifeq ($(CLIENT_SHELL),$(call installed_client,$(DEFAULT_CLIENT)))
 CLIENT_TESTS := $(filter-out $(shell grep -x '[a-z0-9_]*' tests/client/core.txt),$(CLIENT_TESTS))
 endif
-test-client: client packages pyiceberg ducklakepy
+test-client: client client-python quick-start-clients packages pyiceberg ducklakepy
 	$(call build,release,varve varve_with_switches)
 	@echo "== test (client)"
 	@$(WITH_CLIENT) PYTHONPATH="$(CURDIR)/tests/client" /usr/bin/python3 -B -m unittest --verbose $(CLIENT_TESTS)

@@ -70,10 +70,13 @@ class Address:
         return " ".join(name + "='" + value.replace("\\", "\\\\").replace("'", "\\'") + "'"
                         for name, value in self.parameters.items())
 
-    def attach_statements(self, name: str, data_path: str | None) -> str:
-        """Creates a missing lake only if there is a data path."""
+    def attach_statements(self, name: str, data_path: str | None, *, replace: bool = False,
+                          version: str | None = None) -> str:
+        """Creates a missing lake only if there is a data path. `version` is that of DuckLake."""
         statements = "INSTALL ducklake; INSTALL postgres; LOAD postgres;"
         options = ["CREATE_IF_NOT_EXISTS false" if data_path is None else f"DATA_PATH {literal(data_path)}"]
+        if version is not None:
+            options.append(f"DUCKLAKE_VERSION {literal(version)}")
         if self.metadata_schema is not None:
             options.append(f"METADATA_SCHEMA {literal(self.metadata_schema)}")
         if self.password is not None:
@@ -81,4 +84,5 @@ class Address:
             statements += f"CREATE TEMPORARY SECRET {secret} (TYPE postgres, PASSWORD {literal(self.password)});"
             options.append(f"META_SECRET {literal(secret)}")
         path = literal(f"ducklake:postgres:{self.conninfo()}")
-        return f"{statements} ATTACH {path} AS {identifier(name)} ({', '.join(options)})"
+        attach = "ATTACH OR REPLACE" if replace else "ATTACH"
+        return f"{statements} {attach} {path} AS {identifier(name)} ({', '.join(options)})"

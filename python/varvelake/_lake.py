@@ -6,6 +6,7 @@ import contextlib
 import dataclasses
 import os
 import subprocess
+import threading
 import time
 import warnings
 from collections.abc import Callable, Sequence
@@ -15,7 +16,8 @@ from typing import TYPE_CHECKING, TypeVar
 
 from . import _program
 from ._address import Address
-from ._connections import close_connection, is_in_transaction, is_io_error, is_open, new_connection
+from ._connections import (chooses_lake_version, close_connection, is_in_transaction, is_io_error, is_open,
+                           new_connection)
 from ._errors import FINDINGS, Conflict, Error, GoldenMismatch, InvalidArgument, NotFound, Refused, Unavailable
 from ._local_server import LocalServer, create, is_missing, stop_displaced_servers, turn_to_open
 from ._rows import Rows, report_of, rows_of
@@ -29,18 +31,23 @@ PathName = str | os.PathLike[str]
 AnyLake = TypeVar("AnyLake", bound="Lake")
 
 COMMANDS_OF_ALL_SCHEMAS = ("checkpoint", "promote", "user")
+COMMON_VERSION = "1.0"  # of DuckLake: every supported DuckDB writes it
 LONGEST_NAME = 63  # in bytes; SQL cuts a longer one
 LONGEST_RESTART = 10  # of a private server, in seconds
 SERVER_START = "SELECT pg_postmaster_start_time()"
 
 
 class Lake:
-    """Main, a branch or a tag. Get one from open or connect, and use it in one thread at a time."""
+    """Main, a branch or a tag. Get one from open or connect, and use it in one thread at a time.
+
+    The exception is duckdb(), which any thread may call to get a cursor of its own.
+    """
 
     def __init__(self, address: Address, server: LocalServer | None = None, parent: Lake | None = None) -> None:
         self._address = address
         self._server: LocalServer | None = server if parent is None else parent._server  # if it is private
         self._connection: DuckDBPyConnection | None = None
+        self._connection_lock = threading.Lock()  # held while _connection is opened or closed
         self._is_closed = False
         self._parent = parent
         self._children: set[Lake] = set()
@@ -66,8 +73,7 @@ class Lake:
             self._parent._children.remove(self)
         for child in list(self._children):
             child.close()
-        if self._connection is not None:
-            close_connection(self._connection)
+        self._disconnect()
         if self._server is not None and self._parent is None:
             self._server.close()
 
@@ -78,12 +84,13 @@ class Lake:
 
     def duckdb(self) -> DuckDBPyConnection:
         """A connection whose default database is this lake, named `lake`. It is the same one until it is closed."""
-        self._check_open()
-        return self._connection if is_open(self._connection) else self._connect()
+        with self._connection_lock:
+            self._check_open()
+            return self._connection if is_open(self._connection) else self._connect()
 
     def attach(self, connection: DuckDBPyConnection, name: str = "lake") -> DuckDBPyConnection:
         """Attaches this lake to a connection of yours, and returns that."""
-        self._attach(connection.execute, name)
+        self._attach(lambda: connection.execute(self._address.attach_statements(name, None)))
         return connection
 
     def branch(self, name: str, *, strict: bool = True, replace: bool = False,
@@ -144,8 +151,8 @@ class Lake:
             self._query("SELECT 1")  # fails if the ref has been replaced
             flags = {"server": None, "catalog": self._server.catalog, "ref": self._address.ref()} | flags
         done = self._call(command, arguments, format="json", **flags)
-        if command == "relocate" and self._connection is not None and not flags.get("dry_run"):
-            close_connection(self._connection)  # it would keep the former path
+        if command == "relocate" and not flags.get("dry_run"):
+            self._disconnect()  # it would keep the former path
         if done.returncode == FINDINGS and command != "abandoned":  # which is a list, not a check
             findings = (": ".join(str(value) for value in row.values() if value is not None)
                         for row in rows_of(done.stdout) if row.get("health") != "good")
@@ -225,20 +232,25 @@ class Lake:
             time.sleep(0.1)
             self._check_open()
 
-    def _connect(self, data_path: str | None = None) -> DuckDBPyConnection:
-        self._connection = self._attach(new_connection, "lake", data_path)
+    def _connect(self, data_path: str | None = None, version: str | None = None) -> DuckDBPyConnection:
+        self._connection = self._attach(
+            lambda: new_connection(self._address.attach_statements("lake", data_path, replace=True, version=version)))
         return self._connection
 
-    def _attach(self, execute: Callable[[str], DuckDBPyConnection], name: str,
-                data_path: str | None = None) -> DuckDBPyConnection:
+    def _disconnect(self) -> None:
+        with self._connection_lock:
+            if self._connection is not None:
+                close_connection(self._connection)
+
+    def _attach(self, attach: Callable[[], DuckDBPyConnection]) -> DuckDBPyConnection:
         self._check_open()
         try:
-            return execute(self._address.attach_statements(name, data_path))
+            return attach()
         except Exception as error:
             if self._server is None or not is_io_error(error):
                 raise
         self._query("SELECT 1")  # waits for a private server that is restarting
-        return execute(self._address.attach_statements(name, data_path))
+        return attach()
 
     def _is_in_transaction(self) -> bool:
         """Through any connection that this object has attached, or a cursor of one."""
@@ -310,7 +322,7 @@ def absolute(data_path: PathName | None) -> str | None:
     return os.path.join(path if "://" in path else Path(path).expanduser().resolve(), "")
 
 
-def warn_of_data_path(data_path: str) -> None:
+def warn_of_data_path(data_path: str, stacklevel: int) -> None:
     """Of a new lake, which would learn of it only at its first CHECKPOINT."""
     if any(character in data_path for character in "*?["):
         cause = "has *, ? or [, which DuckDB takes for wildcards"
@@ -318,17 +330,18 @@ def warn_of_data_path(data_path: str) -> None:
         cause = "is that of another lake"
     else:
         return
-    warnings.warn(f"the data path {data_path} {cause}; CHECKPOINT and orphan deletion may be refused", stacklevel=4)
+    warnings.warn(f"the data path {data_path} {cause}; CHECKPOINT and orphan deletion may be refused",
+                  stacklevel=stacklevel)
 
 
 def attached(lake: Lake, data_path: str | None) -> Lake:
-    """DuckDB creates a missing lake in its own version, and refuses another data path than that of an existing one."""
+    """DuckDB creates a lake that is still missing, and refuses another data path than that of an existing one."""
     try:
         exists = lake._find_schema(may_create=data_path is not None)
         if data_path is not None:
             if not exists:
-                warn_of_data_path(data_path)
-            lake._connect(data_path)
+                warn_of_data_path(data_path, stacklevel=4)
+            lake._connect(data_path, COMMON_VERSION if not exists and chooses_lake_version() else None)
     except BaseException as error:
         lake.close()
         if "OVERRIDE_DATA_PATH" in str(error):
@@ -348,10 +361,16 @@ def open(path: PathName, data_path: PathName | None = None, *, metadata_schema: 
     flags = _program.flags_of(server_flags)
     stop_displaced_servers()
     with turn_to_open(catalog):
-        if is_new := is_missing(catalog):
-            create(catalog, flags)
+        is_new = is_missing(catalog)
+        # The server creates lakes only in the schema public.
+        path_for_server = data_path if is_new and metadata_schema in (None, "public") else None
+        if path_for_server is not None:
+            warn_of_data_path(path_for_server, stacklevel=3)
+        if is_new:
+            create(catalog, flags, path_for_server)
         server = LocalServer(catalog, flags)
-        lake = attached(Lake(Address(server.parameters, metadata_schema), server), data_path)
+        lake = attached(Lake(Address(server.parameters, metadata_schema), server),
+                        data_path if path_for_server is None else None)
         if is_new and data_path is not None and os.path.isabs(data_path):
             with contextlib.suppress(OSError):  # DuckDB reports it when it writes
                 os.makedirs(data_path, exist_ok=True)  # or the server would doubt that it sees the lake's files

@@ -94,8 +94,13 @@ def is_missing(catalog: Path) -> bool:
     return not catalog.exists() or (catalog.is_dir() and not any(catalog.iterdir()))
 
 
-def create(catalog: Path, flags: list[str]) -> None:
-    """A catalog without a lake, which other users cannot read. The names of the sockets need its final inode."""
+def create(catalog: Path, flags: list[str], data_path: str | None) -> None:
+    """A catalog that other users cannot read, with a lake if there is a data path.
+
+    The names of the sockets need its final inode.
+    """
+    if data_path is not None:  # maintenance would write into the data path, which this umask is not meant for
+        flags = [*flags, f"--data-path={data_path}", "--maintain=false"]
     with subprocess.Popen([PROGRAM, "serve", f"--catalog={catalog}", "--listen=none", *flags], umask=0o077,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                           preexec_fn=_supervisor.stop_with_parent) as server:

@@ -11,6 +11,11 @@ ENVIRONMENT = {"HOME": str(THIRD_PARTY / "client-1.5.5" / "home"), "DO_NOT_TRACK
                "AWS_EC2_METADATA_DISABLED": "true"}
 
 
+def client_python():
+    """Returns the Python that has the module duckdb with its extensions: $DUCKDB_PYTHON, or the default client's."""
+    return os.environ.get("DUCKDB_PYTHON") or THIRD_PARTY / "client-1.5.5" / "python"
+
+
 def python_of(folder):
     return THIRD_PARTY / folder / "bin" / "python"
 

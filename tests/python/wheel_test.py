@@ -1,5 +1,10 @@
-"""Builds the wheel from the tree of $VARVE, installs it, and runs the tests of installed/ outside the checkout."""
+"""Builds the wheel from the tree of $VARVE, installs it, and runs the tests of installed/ outside the checkout.
 
+They run with the module and the extensions of $DUCKDB_PYTHON, by default DuckDB 1.5.5. Those that need no extension
+also run with DuckDB 2.0.1.
+"""
+
+import json
 import os
 import re
 import subprocess
@@ -9,13 +14,32 @@ import unittest
 from pathlib import Path
 
 from tests.client.harness import free_port, program
-from tests.client.python_tools import THIRD_PARTY, run_python
+from tests.client.python_tools import THIRD_PARTY, client_python, run_python
 
 ROOT = Path(__file__).resolve().parents[2]
+OLDEST = THIRD_PARTY / "client-1.5.2/python"
+WITHOUT_EXTENSIONS = THIRD_PARTY / "duckdb-2.0.1/bin/python"
+DESCRIBE = """import json, os, sys
+print(json.dumps([sys.executable, os.path.expanduser("~"), sys.path[1:]]))"""
+# It runs an example with a plain DuckDB connection in place of each lake.
+WITH_MOCK_LAKE = """
+import duckdb, sys, varvelake
+from unittest import mock
+lake = mock.MagicMock(varvelake.Lake)
+lake.__enter__.return_value = lake.branch.return_value = lake
+lake.__exit__.return_value = None
+lake.duckdb.return_value = duckdb.connect()
+varvelake.open = lambda *arguments, **options: lake
+exec(sys.argv[1])
+"""
+
+
+def python_blocks(page):
+    return re.findall(r"```python\n(.*?)```", (ROOT / page).read_text(), re.DOTALL)
 
 
 def python_block(page):
-    [block] = re.findall(r"```python\n(.*?)```", (ROOT / page).read_text(), re.DOTALL)
+    [block] = python_blocks(page)
     return block
 
 
@@ -33,12 +57,14 @@ class WheelTest(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def python(self, *arguments, client="1.5.5", code=0):
-        client = THIRD_PARTY / f"client-{client}"
-        paths = [self.site, client / "packages", THIRD_PARTY / "wheel-tools/packages"]
-        environment = {"HOME": str(client / "home"), "PYTHONPATH": ":".join(map(str, paths)),
+    def python(self, *arguments, client=None, code=0):
+        """`client` may be a script that sets PYTHONPATH, so this runs the interpreter behind it."""
+        executable, home, own_paths = json.loads(subprocess.check_output(
+            [client or client_python(), "-c", DESCRIBE], cwd=self.folder))
+        paths = [self.site, *own_paths, THIRD_PARTY / "wheel-tools/packages", THIRD_PARTY / "pyiceberg/packages"]
+        environment = {"HOME": home, "PYTHONPATH": ":".join(map(str, paths)),
                        "PATH": f"{self.site}/bin:{os.defpath}", "AWS_EC2_METADATA_DISABLED": "true"}
-        done = subprocess.run([sys.executable, "-B", *arguments], cwd=self.folder, env=environment, text=True,
+        done = subprocess.run([executable, "-B", *arguments], cwd=self.folder, env=environment, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
@@ -58,7 +84,23 @@ class WheelTest(unittest.TestCase):
         self.python(self.site / "bin/varve", "verify", "--read-files", "--catalog=lake.varve")
 
     def test_the_quick_start_with_the_oldest_client(self):
-        self.assertRegex(self.python("-c", python_block("README.md"), client="1.5.2"), r"\(1500,\)\n$")
+        self.assertRegex(self.python("-c", python_block("README.md"), client=OLDEST), r"\(1500,\)\n$")
+
+    def test_the_oldest_client_writes_to_the_lake_of_the_quick_start(self):
+        self.python("-c", python_block("README.md"))
+        insert = ("import varvelake; lake = varvelake.open('lake.varve');"
+                  "lake.duckdb().cursor().execute('INSERT INTO orders VALUES (0)'); print(lake.golden()); lake.close()")
+        self.assertIn("main.orders: 1501 rows", self.python("-c", insert, client=OLDEST))
+
+    def test_the_example_of_threads(self):
+        threads, _ = python_blocks("docs/python.md")
+        self.assertRegex(self.python("-c", threads), r"\(4000,\)\n$")
+
+    def test_the_examples_call_only_what_duckdb_2_has(self):
+        threads, _ = python_blocks("docs/python.md")
+        # The mock does not restore the deleted rows of the quick start.
+        for example, printed in (python_block("README.md"), "(0,)\n"), (threads, "(4000,)\n"):
+            self.assertEqual(self.python("-c", WITH_MOCK_LAKE, example, client=WITHOUT_EXTENSIONS), printed)
 
     def test_pyiceberg_reads_the_table_of_the_quick_start(self):
         self.python("-c", python_block("README.md"))
@@ -74,7 +116,7 @@ class WheelTest(unittest.TestCase):
         self.assertCountEqual(ids, range(1500))
 
     def test_the_fixtures_of_the_manual(self):
-        test = python_block("docs/python.md")
+        _, test = python_blocks("docs/python.md")
         file = self.folder / "test_load.py"
         file.write_text(test + test.replace("test_load", "test_the_same_table_again"))
         self.assertIn("--varve-update-golden writes it", self.python("-m", "pytest", code=1))
@@ -83,9 +125,15 @@ class WheelTest(unittest.TestCase):
         file.write_text(test.replace("42", "42::BIGINT"))
         self.assertIn("+ main.totals: column total int64", self.python("-m", "pytest", code=1))
 
-    def test_the_installed_package(self):
+    def pytest(self, path, *options, client=None):
         self.python("-m", "pytest", "--tb=short", "-p", "no:cacheprovider", f"--basetemp={self.folder}/tests",
-                    ROOT / "tests/python/installed")
+                    ROOT / "tests/python/installed" / path, *options, client=client)
+
+    def test_the_installed_package(self):
+        self.pytest(".")
+
+    def test_connections_with_duckdb_2(self):
+        self.pytest("connections_test.py", "--without-extensions", client=WITHOUT_EXTENSIONS)
 
     def test_pip_names_the_missing_system_packages(self):
         knows_none = self.site / "bin/dpkg-query"

@@ -1,6 +1,25 @@
 import duckdb
 import pytest
 import varvelake
+from varvelake._address import Address, identifier, literal
+
+
+def pytest_addoption(parser):
+    parser.addoption("--without-extensions", action="store_true", help="attach DuckDB files in place of lakes")
+
+
+@pytest.fixture(autouse=True)
+def files_in_place_of_lakes(request, tmp_path, monkeypatch):
+    """Without DuckDB's extensions, each lake and each branch is attached as a DuckDB file, which starts empty.
+
+    The server and its commands are still the real ones.
+    """
+    def attach_statements(address, name, data_path, replace=False, version=None):
+        file = tmp_path / f"{address.ref() or 'main'}.duckdb"
+        return f"ATTACH {'OR REPLACE' * replace} {literal(str(file))} AS {identifier(name)}"
+
+    if request.config.getoption("without_extensions"):
+        monkeypatch.setattr(Address, "attach_statements", attach_statements)
 
 
 @pytest.fixture(autouse=True)

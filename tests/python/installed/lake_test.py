@@ -123,6 +123,48 @@ def test_a_cursor_writes_to_the_lake_and_a_half_read_result_prevents_no_merge(la
     assert count(lake) == 300000
 
 
+@pytest.mark.parametrize("connect", [lambda load: load.duckdb().cursor().cursor(),
+                                     lambda load: load.attach(duckdb.connect()).execute("USE lake")])
+def test_a_connection_that_outlives_its_block_writes_nowhere(lake, connect):
+    with lake.branch("load") as load:
+        survivor = connect(load)
+        survivor.execute("INSERT INTO t VALUES (-1)")
+    with lake.branch("load"):
+        for statement in "INSERT INTO t VALUES (-2)", "CREATE TABLE late AS FROM range(30)":
+            with pytest.raises(duckdb.Error):
+                survivor.execute(statement)
+    assert (count(lake), lake.duckdb().execute("SHOW TABLES").fetchall()) == (101, [("t",)])
+
+
+def test_each_write_of_a_thread_that_outlasts_the_block_is_kept_or_fails(lake):
+    has_written = threading.Event()
+
+    def write(cursor):
+        for written in range(200):
+            try:
+                cursor.execute("INSERT INTO t VALUES (-1)")
+            except duckdb.Error:
+                return written
+            finally:
+                has_written.set()
+            time.sleep(0.02)
+        return 200
+
+    with ThreadPoolExecutor(1) as pool:
+        with contextlib.suppress(varvelake.Refused), lake.branch("load") as load:
+            writer = pool.submit(write, load.duckdb().cursor())
+            has_written.wait()
+        acknowledged = writer.result()
+    if lake.run("branch", "list"):
+        lake.merge("load")
+    assert acknowledged > 0 and count(lake) == 100 + acknowledged
+
+
+def test_a_lake_that_duckdb_creates_has_the_version_of_all_clients_too(lake):
+    with varvelake.open("lake.varve", "more", metadata_schema="other") as other:
+        assert other.run("sql", c="SELECT value FROM ducklake_metadata WHERE key = 'version'") == [{"value": "1.0"}]
+
+
 def test_branches_do_not_nest(lake):
     with pytest.raises(varvelake.Refused, match="nested"):
         lake.branch("outer").branch("inner")

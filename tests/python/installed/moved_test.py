@@ -1,5 +1,6 @@
 """Lakes whose folders are moved, copied or removed."""
 
+import contextlib
 import shutil
 import socket
 
@@ -9,7 +10,7 @@ import varvelake
 
 
 def total(lake):
-    return lake.duckdb().sql("SELECT sum(id) FROM t").fetchone()[0]
+    return lake.duckdb().execute("SELECT sum(id) FROM t").fetchone()[0]
 
 
 def test_a_cell_that_starts_afresh_can_be_repeated(tmp_path):
@@ -127,7 +128,8 @@ def test_a_file_that_was_added_through_a_link_which_is_gone_is_no_orphan(lake, t
     added = tmp_path / "link/added.parquet"
     lake.duckdb().sql(f"COPY t TO '{added}'; CALL ducklake_add_data_files('lake', 't', '{added}')")
     shutil.move(tmp_path / "data", tmp_path / "new")
-    with pytest.warns(UserWarning, match="added.parquet is not relocated"):
+    keeps_link = duckdb.__version__.startswith("1.")  # DuckDB 2.0 stores the path that the link leads to
+    with pytest.warns(UserWarning, match="added.parquet is not relocated") if keeps_link else contextlib.nullcontext():
         lake.run("relocate", tmp_path / "new")
     lake.run("adopt")
     assert delete_orphans(lake.branch("b") if on_branch else lake) == 0

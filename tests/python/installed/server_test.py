@@ -83,7 +83,7 @@ def test_lakes_with_one_data_path_keep_each_others_files(lake):
         for one in lake, other:
             with pytest.raises(duckdb.Error, match="another lake has files"):
                 one.duckdb().execute("CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)")
-        assert [one.duckdb().sql("SELECT sum(id) FROM t").fetchone() for one in (lake, other)] == [(4950,)] * 2
+        assert [one.duckdb().execute("SELECT sum(id) FROM t").fetchone() for one in (lake, other)] == [(4950,)] * 2
 
 
 @pytest.mark.parametrize("change, rows", [("INSERT INTO t FROM range(50)", 150), ("DELETE FROM t WHERE id < 50", 50)])
@@ -94,7 +94,7 @@ def test_an_original_keeps_the_files_of_its_copy(lake, change, rows):
         copy.duckdb().sql(change)
         with varvelake.open("lake.varve") as original, contextlib.suppress(duckdb.Error):
             original.duckdb().execute("CALL ducklake_delete_orphaned_files('lake', cleanup_all => true)").fetchall()
-        assert copy.duckdb().sql("SELECT count(id + 1) FROM t").fetchone() == (rows,)
+        assert copy.duckdb().execute("SELECT count(id + 1) FROM t").fetchone() == (rows,)
         assert copy.run("verify", files=True) == []
 
 
@@ -108,7 +108,7 @@ def test_a_killed_server_is_restarted(lake):
 def test_attaching_waits_for_a_restart(lake, attach):
     branch = lake.branch("load").ref("load")
     kill_server()
-    assert attach(branch).sql("SELECT count(*) FROM lake.t").fetchone() == (100,)
+    assert attach(branch).execute("SELECT count(*) FROM lake.t").fetchone() == (100,)
 
 
 def test_verify_reads_the_files_of_a_private_lake(lake):
