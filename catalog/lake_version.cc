@@ -27,4 +27,10 @@ absl::Status CheckVersionIsKnown(const ReadView& view) {
              "newer varve"));
 }
 
+bool IsOpenToDuckDb15(std::string_view version) {
+  constexpr int kRelease10 = 10;
+  const absl::StatusOr<DuckLakeVersion> parsed = ParseDuckLakeVersion(version, "");
+  return parsed.ok() && parsed->release <= kRelease10;
+}
+
 }  // namespace varve

@@ -16,7 +16,7 @@ struct CheckpointForecast {
   // rows of earlier snapshots.
   std::set<int64_t> narrowed;
   // It flushes their inlined rows, and merges the new file as if its row ids were consecutive
-  // (lake/commit/row_id_ranges.h).
+  // (lake/client/row_id_ranges.h).
   std::set<int64_t> renumbered;
 };
 

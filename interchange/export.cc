@@ -124,6 +124,7 @@ struct Corrections {
 
 // Also names, in `summary`, what the user has to know of them.
 absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOptions& options,
+                                            const ExportVersion& version,
                                             const CatalogTarget& target, const ExportFilter* filter,
                                             ExportSummary* summary) {
   Corrections plan;
@@ -153,7 +154,7 @@ absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOp
                            LastNameOfTable(view, table));
   }
   VARVE_ASSIGN_OR_RETURN(const std::vector<TableWithHiddenColumn> hiding,
-                         FindTablesWithHiddenColumns(view));
+                         FindTablesWithHiddenColumns(view, version.text()));
   for (const TableWithHiddenColumn& table : hiding) {
     plan.table_options.SuspendCompaction(
         table.id,
@@ -331,7 +332,7 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
   ExportFilter* const state = filter.has_value() ? &*filter : nullptr;
   ExportSummary summary;
   VARVE_ASSIGN_OR_RETURN(const Corrections corrections,
-                         PlanCorrections(view, options, *target, state, &summary));
+                         PlanCorrections(view, options, version, *target, state, &summary));
   VARVE_ASSIGN_OR_RETURN(TableDirectories directories, TableDirectories::Load(view.state()));
   ExportPaths paths(std::move(directories));
   Exporter exporter(view, options, version, *target, state, clone.has_value() ? &*clone : nullptr,

@@ -1,6 +1,6 @@
 // Makes the deletes of an export safe for DuckDB's flush of inlined deletes. That overlooks delete
 // files which have ended, and writes a second one for the same snapshots, which then show the data
-// file twice. A server corrects such a flush (lake/protect/backdated_deletes.h, delete_history.h).
+// file twice. A server corrects such a flush (lake/client/backdated_deletes.h, delete_history.h).
 //
 //   a delete file that ends with its data file    loses its end, so that the flush merges it
 //   one that was replaced                         all deletes of its data file become inlined

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <set>
@@ -23,7 +24,9 @@
 
 namespace varve {
 
+enum class ClientKind : uint8_t;
 enum class GuardMode : uint8_t;
+class ClientFileChecks;
 class CommitView;
 class PermittedRows;
 class ProtectedRows;
@@ -40,6 +43,20 @@ enum class CommitOrigin : uint8_t {
   kRelocate,
   kLibrary,  // a Transaction, unless it only appends or deletes
   kFold,
+};
+
+// A set of origins.
+class CommitOrigins {
+ public:
+  constexpr CommitOrigins(std::initializer_list<CommitOrigin> origins) {
+    for (const CommitOrigin origin : origins) bits_ |= 1U << static_cast<unsigned>(origin);
+  }
+  constexpr bool Has(CommitOrigin origin) const {
+    return (bits_ >> static_cast<unsigned>(origin) & 1U) != 0;
+  }
+
+ private:
+  unsigned bits_ = 0;
 };
 
 // What the steps need to know of a commit besides its rows. Pointers are borrowed.
@@ -59,16 +76,12 @@ struct PendingCommit {
   std::function<absl::Status()> check_constraints;
   std::function<void(std::string_view message)> warn;  // tells the client; may be null
 
+  // Of kClient: what the connection has shown of the client.
+  ClientKind client = {};
+  // Of kClient: access to the files that the commit names; may be null.
+  ClientFileChecks* files = nullptr;
   // Of kClient: the names of all relations that it has read for this commit; null: not known.
   const std::set<std::string>* read_relations = nullptr;
-  // Of kClient, on a server that writes files: replaces the delete files that table_changes would
-  // misdate.
-  std::function<absl::Status()> date_deletes;
-  // Of kClient: corrects the new files that falsely claim to have no NaNs; may be null.
-  std::function<absl::Status()> correct_nan_flags;
-  // Of kClient: returns a violation if a new NOT NULL meets a NULL that only a file tells of; may
-  // be null.
-  std::function<absl::Status()> check_uncounted_nulls;
   // Of kClient, on a server that writes files: an unclaimed data path gets its owner record.
   bool claims_data_path = false;
   // Of kClient: the counters of a dropped lake that clients may still have cached under this name.

@@ -5,10 +5,22 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/lake_version.h"
 #include "lake/inlined_shape.h"
 #include "relations/row_reader.h"
 
 namespace varve {
+
+bool MergesSpanSchemaVersions(std::string_view version) {
+  return !IsOpenToDuckDb15(version);
+}
+
+HiddenColumns::File HiddenColumns::File::Of(const VisitedRow& data_file) {
+  assert(data_file.relation().id == kDataFile);
+  File file{.id = data_file.Key(1), .begin = data_file.begin()};
+  if (const int64_t newest = data_file.Int("partial_max"); newest >= 0) file.newest_rows = newest;
+  return file;
+}
 
 absl::StatusOr<HiddenColumns> HiddenColumns::Read(const CommitView* lake, CommitView::Side side,
                                                   int64_t table,
@@ -58,14 +70,21 @@ absl::StatusOr<bool> HiddenColumns::IsHeldBy(int64_t file, int64_t column) const
   return HasStatistics({table_, column, file});
 }
 
-absl::StatusOr<bool> HiddenColumns::IsHiddenBy(int64_t file, SnapshotId begin,
-                                               int64_t column) const {
+bool HiddenColumns::IsAddedAfter(int64_t column, SnapshotId snapshot) const {
+  const auto found = versions_.find(column);
+  return found != versions_.end() && std::ranges::all_of(found->second, [&](const auto& version) {
+           return version.begin > snapshot;
+         });
+}
+
+absl::StatusOr<bool> HiddenColumns::IsHiddenBy(const File& file, int64_t column) const {
   // A file from before its table is another fault.
-  return IsShown(column, begin) || ShownAt(begin).empty() ? false : IsHeldBy(file, column);
+  return IsShown(column, file.begin) || ShownAt(file.begin).empty() ? false
+                                                                    : IsHeldBy(file.id, column);
 }
 
 absl::StatusOr<std::set<int64_t>> HiddenColumns::FindLiveFilesHiding(
-    const std::set<int64_t>& columns) const {
+    const std::set<int64_t>& columns, bool spans_versions) const {
   std::vector<int64_t> held;
   for (const int64_t column : columns) {
     VARVE_ASSIGN_OR_RETURN(const bool is_held, HasStatistics({table_, column}));
@@ -73,10 +92,13 @@ absl::StatusOr<std::set<int64_t>> HiddenColumns::FindLiveFilesHiding(
   }
   std::set<int64_t> files;
   if (held.empty()) return files;
-  const auto inspect = [&](const VisitedRow& file) -> absl::Status {
+  const auto inspect = [&](const VisitedRow& row) -> absl::Status {
+    const File file = File::Of(row);
     for (const int64_t column : held) {
-      VARVE_ASSIGN_OR_RETURN(const bool is_hidden, IsHiddenBy(file.Key(1), file.begin(), column));
-      if (is_hidden) files.insert(file.Key(1));
+      if (spans_versions && file.newest_rows.has_value() && IsAddedAfter(column, file.begin))
+        continue;
+      VARVE_ASSIGN_OR_RETURN(const bool is_hidden, IsHiddenBy(file, column));
+      if (is_hidden) files.insert(file.id);
     }
     return absl::OkStatus();
   };
@@ -108,7 +130,7 @@ absl::StatusOr<std::map<std::string, std::set<SnapshotId>>> HiddenColumns::FindI
 }
 
 absl::StatusOr<std::vector<TableWithHiddenColumn>> FindTablesWithHiddenColumns(
-    const ReadView& view) {
+    const ReadView& view, std::string_view version) {
   const CommitView lake(view.state());
   const auto past = view.is_current() ? std::nullopt : std::optional(view.snapshot());
   std::vector<TableWithHiddenColumn> tables;
@@ -117,7 +139,8 @@ absl::StatusOr<std::vector<TableWithHiddenColumn>> FindTablesWithHiddenColumns(
     VARVE_ASSIGN_OR_RETURN(const auto columns,
                            HiddenColumns::Read(&lake, CommitView::Side::kBefore, table, past));
     const std::set<int64_t> live = columns.ShownAt(view.snapshot());
-    VARVE_ASSIGN_OR_RETURN(const auto files, columns.FindLiveFilesHiding(live));
+    VARVE_ASSIGN_OR_RETURN(const auto files,
+                           columns.FindLiveFilesHiding(live, MergesSpanSchemaVersions(version)));
     VARVE_ASSIGN_OR_RETURN(const auto rows, columns.FindInlinedRowsHiding(live));
     if (!files.empty() || !rows.empty()) {
       tables.push_back(

@@ -48,11 +48,11 @@ DatedDeletes::~DatedDeletes() {
 }
 
 absl::StatusOr<std::vector<DatedDeletes::Misdated>> DatedDeletes::FindMisdated(
-    const RowTransaction& rows) {
+    Misdating misdating, const RowTransaction& rows) {
   const CommitView commit(&rows);
   const SnapshotId snapshot = commit.last_snapshot(kAfter);
   std::vector<Misdated> found;
-  if (!commit.Changes(kDeleteFile) || !commit.adds_one_snapshot()) return found;
+  if (!commit.adds_one_snapshot()) return found;
   VARVE_ASSIGN_OR_RETURN(directories_, LoadDirectories(catalog_, rows.base()));
   std::map<std::pair<int64_t, int64_t>, Misdated> by_data_file;
   std::string obstacle;  // the worker then rejects the file
@@ -72,6 +72,7 @@ absl::StatusOr<std::vector<DatedDeletes::Misdated>> DatedDeletes::FindMisdated(
     const StoredFile& added = file.delete_files.front();
     if (!IsCurrent(added.end) || !std::ranges::all_of(file.delete_files, is_own)) continue;
     const bool has_numbers = added.partial_max.has_value();
+    if (has_numbers != (misdating == Misdating::kOvertakenDelete)) continue;
     std::tie(file.table, file.data_file) = entry.first;
     VARVE_ASSIGN_OR_RETURN(const bool is_misdated,
                            commit.AnyRow(kAfter, kDataFile, {file.table, file.data_file},
@@ -164,9 +165,9 @@ absl::Status DatedDeletes::Stage(const Misdated& file, const proto::FoldOutput& 
       DeleteFileOf(output, directories_.ToStored(file.table, PathOfCopy(original, output))), rows);
 }
 
-absl::Status DatedDeletes::Replace(RowTransaction* rows) {
+absl::Status DatedDeletes::Replace(Misdating misdating, RowTransaction* rows) {
   assert(!worker_program_.empty());
-  VARVE_ASSIGN_OR_RETURN(const std::vector<Misdated> files, FindMisdated(*rows));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<Misdated> files, FindMisdated(misdating, *rows));
   if (files.empty() || !CheckMayDestroy(rows->base()).ok()) return absl::OkStatus();
   const absl::StatusOr<proto::FoldResult> result = Rewrite(files);
   if (!result.ok()) {

@@ -1,8 +1,5 @@
 // Gives the deletes of a client's commit their snapshot number, where table_changes would take
-// another one (docs/maintenance.md, "The change feed"):
-//
-// - the first delete file of a folded file has no numbers, and DuckDB reads those of the inserts;
-// - a later delete file has the number that another commit, such as a fold, has taken meanwhile.
+// another one (docs/maintenance.md, "The change feed").
 //
 // A worker writes the delete file again inside the commit, so no reader ever sees the client's.
 // That one is scheduled for deletion. It is not deleted, because a client that retries sends it
@@ -23,6 +20,7 @@
 #include "catalog/catalog.h"
 #include "catalog/row_transaction.h"
 #include "catalog/upkeep/file_paths.h"
+#include "lake/client/file_checks.h"
 #include "maintenance/fold.pb.h"
 #include "maintenance/job_folder.h"
 #include "maintenance/table_files.h"
@@ -42,8 +40,7 @@ class DatedDeletes {
 
   // Reads nothing unless the transaction adds a delete file. A failure of storage or of the worker
   // is logged, and leaves the files to the next round of maintenance.
-  // Requires: KeepDeleteHistory has run.
-  absl::Status Replace(RowTransaction* rows);
+  absl::Status Replace(Misdating misdating, RowTransaction* rows);
   // Once the transaction may have committed.
   void Keep() { uploaded_.clear(); }
 
@@ -56,7 +53,8 @@ class DatedDeletes {
     std::vector<StoredFile> delete_files;
   };
 
-  absl::StatusOr<std::vector<Misdated>> FindMisdated(const RowTransaction& rows);
+  absl::StatusOr<std::vector<Misdated>> FindMisdated(Misdating misdating,
+                                                     const RowTransaction& rows);
   absl::StatusOr<proto::FoldResult> Rewrite(std::span<const Misdated> files);
   absl::Status Upload(std::span<const Misdated> files, const JobFolder& scratch,
                       const proto::FoldResult& result);

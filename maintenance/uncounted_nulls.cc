@@ -63,7 +63,7 @@ absl::StatusOr<std::map<int64_t, UncountedColumns>> FindUncountedColumns(const C
 class NullCheck {
  public:
   NullCheck(const Catalog* catalog, const RowTransaction* rows, TableDirectories directories,
-            const NullCheckOptions* options)
+            const CommitFileAccess* options)
       : catalog_(*catalog),
         base_(rows->base()),
         commit_(rows),
@@ -124,7 +124,7 @@ class NullCheck {
       return absl::DeadlineExceededError(
           StrCat("they take more than ", absl::ToInt64Seconds(kLongestNullCheck), " seconds"));
     }
-    if (!options_.reads_buckets && SplitObjectPath(file.data.path).has_value()) {
+    if (!options_.writes_files && SplitObjectPath(file.data.path).has_value()) {
       return absl::FailedPreconditionError(
           "reading from a bucket needs --maintain or --write-delete-files");
     }
@@ -164,7 +164,7 @@ class NullCheck {
   const ReadView& base_;
   const CommitView commit_;
   const TableDirectories directories_;
-  const NullCheckOptions& options_;
+  const CommitFileAccess& options_;
   const absl::Time deadline_ = SteadyNow() + kLongestNullCheck;
   std::unique_ptr<JobFolder> scratch_;
   std::unique_ptr<WorkerProcess> worker_;
@@ -174,7 +174,7 @@ class NullCheck {
 }  // namespace
 
 absl::Status CheckUncountedNulls(const Catalog& catalog, const RowTransaction& rows,
-                                 const NullCheckOptions& options) {
+                                 const CommitFileAccess& options) {
   assert(!options.worker_program.empty() && options.keep_turn != nullptr);
   const CommitView commit(&rows);
   if (!commit.Changes(kColumn) || !commit.adds_one_snapshot()) return absl::OkStatus();

@@ -5,28 +5,16 @@
 // Thread-safety: as the transaction.
 #pragma once
 
-#include <functional>
-#include <string>
-#include <string_view>
-
 #include "absl/status/status.h"
 #include "catalog/catalog.h"
 #include "catalog/row_transaction.h"
+#include "maintenance/commit_file_access.h"
 
 namespace varve {
 
-struct NullCheckOptions {
-  std::string worker_program;  // varve
-  bool reads_buckets = false;  // the server is known to have credentials
-  // Called several times a second while files are read.
-  std::function<void()> keep_turn;
-  // Is told if not all files could be read, which does not fail the commit. May be null.
-  std::function<void(std::string_view message)> warn;
-};
-
 // Returns the violation null-in-not-null-column (lake/guard/violation.h) if a stored file has such
-// a NULL in a row that is live after the commit.
+// a NULL in a row that is live after the commit. Files that cannot be read only cause a warning.
 absl::Status CheckUncountedNulls(const Catalog& catalog, const RowTransaction& rows,
-                                 const NullCheckOptions& options);
+                                 const CommitFileAccess& options);
 
 }  // namespace varve

@@ -99,7 +99,8 @@ void CommitReceipt::NoteCommitting(const SessionTransaction& transaction) {
   const LakeTransactionRef lake = ChangedLakeOf(transaction);
   if (lake == nullptr) return;
   const std::shared_ptr<Catalog>& catalog = lake->lake->catalog;
-  const CommitsInDoubt::Committer who{.is_duckdb = is_duckdb_, .flushes = lake->flushes_inlined};
+  const CommitsInDoubt::Committer who{.is_duckdb = client_.is_duckdb(),
+                                      .flushes = lake->flushes_inlined};
   if (const auto id = catalog->listener<CommitsInDoubt>().Add(*catalog, lake->rows, who)) {
     unanswered_ = {.catalog = catalog, .id = *id, .is_flush = who.flushes};
   }
@@ -126,9 +127,8 @@ void CommitReceipt::NoteStatement(std::string_view text) {
     flush_->Tell(&CommitsInDoubt::NoteFollowedUp);
     awaits_follow_up_ = false;
   }
-  is_duckdb_ = is_duckdb_ || text.starts_with("BEGIN TRANSACTION ISOLATION LEVEL ") ||
-               text == "BEGIN TRANSACTION";  // with ISOLATION_LEVEL 'read committed'
-  if (!is_duckdb_) return;
+  client_.NoteStatement(text);
+  if (!client_.is_duckdb()) return;
   if (has_committed_ || text.starts_with("BEGIN")) names_inlined_ = names_snapshots_ = false;
   has_committed_ = text == "COMMIT";
   constexpr size_t kLongestFollowUpQuery = 1'000;

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "lake/client/client_kind.h"
 #include "sql/session.h"
 
 namespace varve {
@@ -33,9 +34,8 @@ class CommitReceipt {
   absl::Status NoteOutcome(const absl::Status& outcome);
   // Before it runs.
   void NoteStatement(std::string_view text);
-  // DuckDB binds none. Other clients begin their transactions with its words.
-  void NoteParameters() { is_duckdb_ = false; }
-  bool is_duckdb() const { return is_duckdb_; }
+  void NoteParameters() { client_.NoteParameters(); }
+  const ClientRecognizer& client() const { return client_; }
   void NoteError(const Database& database) const;
   // The client has said that it closes the connection.
   void NoteTerminate();
@@ -52,7 +52,7 @@ class CommitReceipt {
   std::optional<Pending> unanswered_;
   std::optional<Pending> flush_;  // the last one that was answered
   bool awaits_follow_up_ = false;
-  bool is_duckdb_ = false;
+  ClientRecognizer client_;
   // Of the current transaction.
   bool names_inlined_ = false;
   bool names_snapshots_ = false;

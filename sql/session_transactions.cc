@@ -107,7 +107,7 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   with.warn = [this](std::string_view message) {
     if (options.events.notice) options.events.notice("WARNING", "01000", message);
   };
-  with.is_duckdb = receipt.is_duckdb();
+  with.is_duckdb = receipt.client().is_duckdb();
   with.locks = &*locks;
   with.worker_program = options.worker_program;
   with.writes_files = options.may_write_files && !options.worker_program.empty();
@@ -128,9 +128,11 @@ absl::Status SessionState::CommitToLakes() {
   if (transaction->has_changes()) {
     VARVE_ASSIGN_OR_RETURN(const GuardMode guard, GuardModeOf(*this));
     transaction->SetGuard(guard);
+    transaction->SetClient(receipt.client().kind());
     for (const auto& [schema, lake] : transaction->lakes()) {
       gates.NoteWrites(*lake->lake->catalog, lake->rows);
-      lake->protected_rows.set_is_duckdb(receipt.is_duckdb());  // known better than at BEGIN
+      lake->protected_rows.set_is_duckdb(
+          receipt.client().is_duckdb());  // known better than at BEGIN
     }
     transaction->SetRestoring(IsDumpSession(settings));
     VARVE_RETURN_IF_ERROR(PassCommitsInDoubt(this, /*refuses=*/guard == GuardMode::kRefuse));

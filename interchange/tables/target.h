@@ -16,7 +16,7 @@
 #include "base/text.h"
 #include "base/type.h"
 #include "interchange/tables/file_guard.h"
-#include "lake/guard/flush_positions.h"
+#include "lake/client/flush_positions.h"
 
 namespace varve {
 

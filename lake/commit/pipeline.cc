@@ -2,7 +2,6 @@
 
 #include <array>
 #include <cassert>
-#include <initializer_list>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -12,36 +11,20 @@
 #include "catalog/restore_guard.h"
 #include "catalog/row_changes.h"
 #include "lake/access/commit_check.h"
-#include "lake/commit/changes_list.h"
-#include "lake/commit/current_inlined_table.h"
-#include "lake/commit/dropped_tables.h"
-#include "lake/commit/ended_tags.h"
+#include "lake/client/client_faults.h"
 #include "lake/commit/file_steps.h"
 #include "lake/commit/first_ids.h"
-#include "lake/commit/initial_defaults.h"
-#include "lake/commit/inlined_schema_version.h"
-#include "lake/commit/inlined_structs.h"
-#include "lake/commit/outliving_deletes.h"
-#include "lake/commit/raised_schema_version.h"
-#include "lake/commit/relative_paths.h"
-#include "lake/commit/row_id_ranges.h"
 #include "lake/commit/staged_commit.h"
 #include "lake/commit/statistics_steps.h"
-#include "lake/commit/used_column_ids.h"
 #include "lake/commit_pipeline.h"
 #include "lake/files/file_gate.h"
 #include "lake/files/ownership.h"
 #include "lake/guard/commit_guard.h"
 #include "lake/guard/conflict_rules.h"
-#include "lake/guard/flush_positions.h"
-#include "lake/guard/flush_rules.h"
 #include "lake/guard/hidden_column_law.h"
 #include "lake/guard/invariants.h"
-#include "lake/guard/nested_values.h"
 #include "lake/guard/row_laws.h"
-#include "lake/guard/unread_deletes.h"
 #include "lake/guard/violation.h"
-#include "lake/protect/delete_history.h"
 #include "lake/protect/protected_rows.h"
 #include "lake/protect/replaced_files.h"
 #include "lake/statistics/client_caches.h"
@@ -58,7 +41,7 @@ struct PipelineRun {
   RowTransaction* rows;
   Commit* commit;  // null unless the origin holds the commit lock
   bool is_authorized = false;
-  absl::Status contradiction;  // between a client's changes_made and its rows
+  ClientFaults faults{&pending, rows};
 };
 
 enum class Stage : uint8_t {
@@ -74,29 +57,23 @@ constexpr auto kStageNames =
 constexpr auto kOriginNames = std::to_array<std::string_view>(
     {"client", "dump", "merge", "restore", "retract", "heal", "relocate", "library", "fold"});
 
-class Origins {
- public:
-  constexpr Origins(std::initializer_list<CommitOrigin> origins) {
-    for (const CommitOrigin origin : origins) bits_ |= 1U << static_cast<unsigned>(origin);
-  }
-  constexpr bool Has(CommitOrigin origin) const {
-    return (bits_ >> static_cast<unsigned>(origin) & 1U) != 0;
-  }
-
- private:
-  unsigned bits_ = 0;
-};
+// Whether a client's commit skips a step if the guard is in mode log or off.
+enum class StepMode : uint8_t { kAlways, kIfCorrecting };
 
 struct CommitStep {
   Stage stage;
   std::string_view name;
-  Origins origins;
+  CommitOrigins origins;
   absl::Status (*run)(PipelineRun& run);
-  // With the guard in mode log or off, a client's commit skips it.
-  bool needs_guard = false;
+  StepMode mode = StepMode::kAlways;
 };
 
-// --- The steps that are more than one call ---
+// --- The steps ---
+
+template <FaultPhase kPhase>
+absl::Status CorrectFaults(PipelineRun& run) {
+  return run.faults.Run(kPhase);
+}
 
 absl::Status Authorize(PipelineRun& run) {
   const PermittedRows* const permitted = run.pending.permitted;
@@ -124,13 +101,6 @@ absl::Status Validate(PipelineRun& run) {
                                 : GuardCommit(run.catalog, run.pending.guard, run.rows);
 }
 
-absl::Status ReconcileChanges(PipelineRun& run) {
-  if (run.pending.guard == GuardMode::kOff || run.rows->relation_edits().gives_up_lake) {
-    return absl::OkStatus();
-  }
-  return ReconcileChangesList(CorrectsCommits(run.pending.guard), run.rows, &run.contradiction);
-}
-
 // The guard's mode is for what users send. The server's own commits always obey.
 absl::Status CheckLaws(PipelineRun& run) {
   const PendingCommit& pending = run.pending;
@@ -142,20 +112,11 @@ absl::Status CheckLaws(PipelineRun& run) {
       ChangesBuiltinRelations(commit) || IsPieceOfSnapshot(commit)) {
     return absl::OkStatus();
   }
-  absl::Status found = run.contradiction;
-  if (found.ok() && pending.read_relations != nullptr) {
-    found = CheckDeletesWereRead(commit, *pending.read_relations);
-  }
-  if (found.ok() && pending.origin == CommitOrigin::kClient) found = CheckFlushPositions(commit);
+  absl::Status found = run.faults.Run(FaultPhase::kRefusal);
   // To change the rows of the past is what a retraction is for.
   if (found.ok() && pending.origin != CommitOrigin::kRetract) found = CheckRowCounts(commit);
   if (found.ok()) found = CheckNothingIsDeletedTwice(commit);
-  if (found.ok() && pending.origin == CommitOrigin::kClient) found = CheckNestedValues(commit);
-  if (found.ok()) {
-    found = pending.origin == CommitOrigin::kClient ? CheckCompactionKeepsColumns(commit)
-                                                    : CheckReturningColumns(commit);
-  }
-  if (found.ok() && pending.check_uncounted_nulls) found = pending.check_uncounted_nulls();
+  if (found.ok() && pending.origin != CommitOrigin::kClient) found = CheckReturningColumns(commit);
   if (is_of_user && !pending.is_dry_run) return ReportAtCommit(run.catalog, mode, found, run.rows);
   if (!ViolatedRule(found).has_value()) return found;
   return mode == GuardMode::kRefuse ? RefusalFor(found) : absl::OkStatus();
@@ -217,220 +178,113 @@ absl::Status Audit(PipelineRun& run) {
   return absl::OkStatus();
 }
 
+absl::Status CompleteExpiry(PipelineRun& run) {
+  return run.pending.statements->CompleteExpiry();
+}
+
+absl::Status UnscheduleNeeded(PipelineRun& run) {
+  return run.pending.statements->UnscheduleNeededFiles();
+}
+
+absl::Status ChooseIds(PipelineRun& run) {
+  return ChooseFirstIds(run.catalog, run.pending.retired_ids.get(), run.rows);
+}
+
+absl::Status StageServerRows(PipelineRun& run) {
+  return run.pending.stage_server_rows();
+}
+
+absl::Status NoteAddedFiles(PipelineRun& run) {
+  return NoteForeignFiles(run.catalog, run.rows);
+}
+
+absl::Status AdmitFiles(PipelineRun& run) {
+  return AdmitReturningFiles(run.catalog, run.pending, run.rows, run.commit);
+}
+
+absl::Status QueueFiles(PipelineRun& run) {
+  return QueueLeavingFiles(run.pending, run.rows, run.commit);
+}
+
+absl::Status KeepReplaced(PipelineRun& run) {
+  return run.pending.is_dry_run ? absl::OkStatus() : KeepReplacedFiles(run.rows, run.commit);
+}
+
+absl::Status KeepStatistics(PipelineRun& run) {
+  return CorrectStatistics(run.catalog, run.pending, run.rows);
+}
+
+absl::Status Announce(PipelineRun& run) {
+  return AnnounceStatistics(run.catalog, run.pending, run.rows);
+}
+
+absl::Status MarkEditedBounds(PipelineRun& run) {
+  return ConflictWithAppends(run.rows);
+}
+
+absl::Status CheckConstraints(PipelineRun& run) {
+  return run.pending.check_constraints();
+}
+
+absl::Status CheckPathOfNewFiles(PipelineRun& run) {
+  return run.pending.statements->CheckNewFiles();
+}
+
+absl::Status CheckPostcondition(PipelineRun& run) {
+  const auto& check = run.pending.postcondition;
+  return check ? check(CommitView(run.rows)) : absl::OkStatus();
+}
+
 // --- The table ---
 
 using enum CommitOrigin;
+using enum FaultPhase;
+using enum Stage;
+using enum StepMode;
 
+constexpr CommitOrigins kFileWriters = {kClient, kMerge,   kRestore, kRetract,
+                                        kHeal,   kLibrary, kFold};
+constexpr CommitOrigins kAnnouncers = {kClient, kMerge, kRestore, kRetract, kHeal, kFold};
+constexpr CommitOrigins kAudited = {kClient, kMerge, kRestore, kRetract, kHeal, kRelocate};
+constexpr CommitOrigins kAllButDumps = {kClient, kMerge,    kRestore, kRetract,
+                                        kHeal,   kRelocate, kLibrary, kFold};
+
+// NOLINTBEGIN(modernize-use-designated-initializers): one line for each step keeps it a table.
 constexpr auto kCommitSteps = std::to_array<CommitStep>({
-    // First, because it can move an object to another schema, where the user needs other rights.
-    {.stage = Stage::kCorrect,
-     .name = "changes-made",
-     .origins = {kClient},
-     .run = ReconcileChanges},
-    {.stage = Stage::kCorrect,
-     .name = "whole-flush",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return CompleteFlush(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kCorrect,
-     .name = "redundant-deletes",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return DropRedundantDeletes(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kCorrect,
-     .name = "relative-paths",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return CorrectRelativePaths(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kCorrect,
-     .name = "ended-tags",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return CorrectEndsOfTags(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kAuthorize,
-     .name = "rights-as-sent",
-     .origins = {kClient},
-     .run = AuthorizeAsSent},
-    {.stage = Stage::kCorrect,
-     .name = "initial-defaults",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return KeepInitialDefaults(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kCorrect,
-     .name = "inlined-structs",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return RespellInlinedStructs(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kCorrect,
-     .name = "backdated-deletes",
-     .origins = {kClient, kDump},
-     .run = [](PipelineRun& run) { return run.pending.statements->CorrectBackdatedDeletes(); }},
-    {.stage = Stage::kCorrect,
-     .name = "deletion-vectors",
-     .origins = {kClient, kMerge},
-     .run = [](PipelineRun& run) { return KeepDeleteHistory(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kCorrect,
-     .name = "dropped-tables",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return EndLateFilesOfDrops(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kCorrect,
-     .name = "unretained-snapshots",
-     .origins = {kClient, kDump},
-     .run = [](PipelineRun& run) { return run.pending.statements->CompleteExpiry(); }},
-    {.stage = Stage::kCorrect,
-     .name = "needed-files",
-     .origins = {kClient, kDump},
-     .run = [](PipelineRun& run) { return run.pending.statements->UnscheduleNeededFiles(); }},
-
-    {.stage = Stage::kAuthorize, .name = "rights", .origins = {kClient, kMerge}, .run = Authorize},
-
-    {.stage = Stage::kDerive,
-     .name = "first-ids",
-     .origins = {kClient},
-     .run =
-         [](PipelineRun& run) {
-           return ChooseFirstIds(run.catalog, run.pending.retired_ids.get(), run.rows);
-         }},
-    {.stage = Stage::kDerive,
-     .name = "schema-version",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return RaiseSchemaVersion(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "inlined-schema-version",
-     .origins = {kClient, kMerge},
-     .run = [](PipelineRun& run) { return AddInlinedSchemaVersions(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "current-inlined-table",
-     .origins = {kClient, kRestore},
-     .run = [](PipelineRun& run) { return AddCurrentInlinedTables(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "used-column-ids",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return ReserveUsedColumnIds(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "dated-deletes",
-     .origins = {kClient},
-     .run =
-         [](PipelineRun& run) {
-           return run.pending.date_deletes ? run.pending.date_deletes() : absl::OkStatus();
-         },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "branch-garbage",
-     .origins = {kMerge},
-     .run = [](PipelineRun& run) { return run.pending.stage_server_rows(); }},
-    {.stage = Stage::kDerive,
-     .name = "outliving-deletes",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return EraseOutlivingDeletes(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kDerive, .name = "dropped-lake", .origins = {kClient, kDump}, .run = NoteDrop},
-    {.stage = Stage::kDerive, .name = "inheritance", .origins = {kDump}, .run = InheritDump},
-    {.stage = Stage::kDerive, .name = "owner-record", .origins = {kClient}, .run = Claim},
-    {.stage = Stage::kDerive,
-     .name = "added-files",
-     .origins = {kClient, kMerge},
-     .run = [](PipelineRun& run) { return NoteForeignFiles(run.catalog, run.rows); }},
-    {.stage = Stage::kDerive,
-     .name = "returning-files",
-     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary, kFold},
-     .run =
-         [](PipelineRun& run) {
-           return AdmitReturningFiles(run.catalog, run.pending, run.rows, run.commit);
-         },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "leaving-files",
-     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary, kFold},
-     .run = [](PipelineRun& run) { return QueueLeavingFiles(run.pending, run.rows, run.commit); },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "replaced-files",
-     .origins = {kClient, kMerge, kRestore, kFold},
-     .run =
-         [](PipelineRun& run) {
-           return run.pending.is_dry_run ? absl::OkStatus()
-                                         : KeepReplacedFiles(run.rows, run.commit);
-         }},
-    {.stage = Stage::kDerive,
-     .name = "row-id-ranges",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return SeparateRowIdRanges(run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "nan-flags",
-     .origins = {kClient},
-     .run =
-         [](PipelineRun& run) {
-           return run.pending.correct_nan_flags ? run.pending.correct_nan_flags()
-                                                : absl::OkStatus();
-         },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "statistics",
-     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kLibrary, kFold},
-     .run = [](PipelineRun& run) { return CorrectStatistics(run.catalog, run.pending, run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "statistics-cache",
-     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kFold},
-     .run = [](PipelineRun& run) { return AnnounceStatistics(run.catalog, run.pending, run.rows); },
-     .needs_guard = true},
-    {.stage = Stage::kDerive,
-     .name = "edited-bounds",
-     .origins = {kClient, kRetract, kHeal},
-     .run = [](PipelineRun& run) { return ConflictWithAppends(run.rows); }},
-
-    {.stage = Stage::kValidate,
-     .name = "unique-indexes",
-     .origins = {kClient, kDump},
-     .run = [](PipelineRun& run) { return run.pending.check_constraints(); }},
-    {.stage = Stage::kValidate,
-     .name = "data-path",
-     .origins = {kClient},
-     .run = [](PipelineRun& run) { return run.pending.statements->CheckNewFiles(); }},
-    {.stage = Stage::kValidate,
-     .name = "current-counters",
-     .origins = {kClient},
-     .run = RequireCurrentCounters,
-     .needs_guard = true},
-    {.stage = Stage::kValidate,
-     .name = "guard",
-     .origins = {kClient, kMerge, kFold},
-     .run = Validate},
-    {.stage = Stage::kValidate,
-     .name = "laws",
-     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kRelocate, kLibrary, kFold},
-     .run = CheckLaws},
-    {.stage = Stage::kValidate,
-     .name = "postcondition",
-     .origins = {kMerge, kRestore},
-     .run =
-         [](PipelineRun& run) {
-           const auto& check = run.pending.postcondition;
-           return check ? check(CommitView(run.rows)) : absl::OkStatus();
-         }},
-    {.stage = Stage::kValidate,
-     .name = "concurrent-expiry",
-     .origins = {kMerge, kRestore, kRetract},
-     .run = ExcludeExpiry},
-
-    {.stage = Stage::kAudit,
-     .name = "audit",
-     .origins = {kClient, kMerge, kRestore, kRetract, kHeal, kRelocate},
-     .run = Audit},
+    {kCorrect, "intent-faults", {kClient}, CorrectFaults<kIntent>},
+    {kAuthorize, "rights-as-sent", {kClient}, AuthorizeAsSent},
+    {kCorrect, "history-faults", {kClient, kDump, kMerge}, CorrectFaults<kHistory>},
+    {kCorrect, "unretained-snapshots", {kClient, kDump}, CompleteExpiry},
+    {kCorrect, "needed-files", {kClient, kDump}, UnscheduleNeeded},
+    {kAuthorize, "rights", {kClient, kMerge}, Authorize},
+    {kDerive, "first-ids", {kClient}, ChooseIds},
+    {kDerive, "derived-faults", {kClient, kMerge, kRestore}, CorrectFaults<kDerived>},
+    {kDerive, "branch-garbage", {kMerge}, StageServerRows},
+    {kDerive, "dropped-lake", {kClient, kDump}, NoteDrop},
+    {kDerive, "inheritance", {kDump}, InheritDump},
+    {kDerive, "owner-record", {kClient}, Claim},
+    {kDerive, "added-files", {kClient, kMerge}, NoteAddedFiles},
+    {kDerive, "returning-files", kFileWriters, AdmitFiles, kIfCorrecting},
+    {kDerive, "leaving-files", kFileWriters, QueueFiles, kIfCorrecting},
+    {kDerive, "replaced-files", {kClient, kMerge, kRestore, kFold}, KeepReplaced},
+    {kDerive, "statistics", kFileWriters, KeepStatistics, kIfCorrecting},
+    {kDerive, "statistics-cache", kAnnouncers, Announce, kIfCorrecting},
+    {kDerive, "edited-bounds", {kClient, kRetract, kHeal}, MarkEditedBounds},
+    {kValidate, "unique-indexes", {kClient, kDump}, CheckConstraints},
+    {kValidate, "data-path", {kClient}, CheckPathOfNewFiles},
+    {kValidate, "current-counters", {kClient}, RequireCurrentCounters, kIfCorrecting},
+    {kValidate, "guard", {kClient, kMerge, kFold}, Validate},
+    {kValidate, "laws", kAllButDumps, CheckLaws},
+    {kValidate, "postcondition", {kMerge, kRestore}, CheckPostcondition},
+    {kValidate, "concurrent-expiry", {kMerge, kRestore, kRetract}, ExcludeExpiry},
+    {Stage::kAudit, "audit", kAudited, Audit},
 });
+// NOLINTEND(modernize-use-designated-initializers)
 
 bool Applies(const CommitStep& step, const PipelineRun& run) {
   const PendingCommit& pending = run.pending;
   if (!step.origins.Has(pending.origin)) return false;
-  if (step.needs_guard && pending.origin == kClient &&
+  if (step.mode == kIfCorrecting && pending.origin == kClient &&
       (!CorrectsCommits(pending.guard) || run.rows->relation_edits().gives_up_lake)) {
     return false;
   }

@@ -268,4 +268,22 @@ absl::StatusOr<std::vector<CommitEffects>> EffectsOfRivals(const CommitView& com
   }
 }
 
+bool IsMissingFromFeed(const absl::Status& status) {
+  return absl::IsOutOfRange(status) || absl::IsNotFound(status);
+}
+
+bool WasDeletedWhole(const std::vector<CommitEffects>& rivals, int64_t data_file) {
+  return std::ranges::any_of(rivals, [&](const CommitEffects& rival) {
+    return rival.only_deletes && rival.Removes(data_file);
+  });
+}
+
+std::vector<int64_t> DataFilesOf(const CommitEffects& effects, std::vector<int64_t> others) {
+  for (const Action& action : effects.file_actions) {
+    others.insert(others.end(), action.files.begin(), action.files.end());
+  }
+  std::ranges::sort(others);
+  return others;
+}
+
 }  // namespace varve

@@ -56,4 +56,13 @@ absl::StatusOr<CommitEffects> EffectsOf(const CommitView& commit);
 absl::StatusOr<std::vector<CommitEffects>> EffectsOfRivals(const CommitView& commit,
                                                            const std::vector<int64_t>& data_files);
 
+// Returns whether an error of EffectsOfRivals means that the feed does not have them.
+bool IsMissingFromFeed(const absl::Status& status);
+
+// Returns whether a rival has ended the file by deleting all of its rows.
+bool WasDeletedWhole(const std::vector<CommitEffects>& rivals, int64_t data_file);
+
+// Returns `others` and the files of the actions, sorted.
+std::vector<int64_t> DataFilesOf(const CommitEffects& effects, std::vector<int64_t> others = {});
+
 }  // namespace varve

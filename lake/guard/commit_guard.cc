@@ -14,7 +14,7 @@
 #include "lake/access/row_delta.h"
 #include "lake/guard/client_commit.h"
 #include "lake/guard/conflict_rules.h"
-#include "lake/guard/flush_rules.h"
+#include "lake/guard/flush_clean_up.h"
 #include "lake/guard/invariants.h"
 #include "lake/guard/not_null_rules.h"
 #include "lake/guard/violation.h"
@@ -27,7 +27,6 @@ absl::Status CheckGuardRules(const CommitView& commit, ReverseIndex* index) {
   VARVE_ASSIGN_OR_RETURN(const bool is_clean_up, IsFlushCleanUp(commit));
   if (is_clean_up) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckConflictsSinceBase(commit));
-  VARVE_RETURN_IF_ERROR(CheckFlushIsWhole(commit));
   VARVE_RETURN_IF_ERROR(CheckNewNotNulls(commit));
   return CheckInvariants(commit, index);
 }

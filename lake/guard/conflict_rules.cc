@@ -32,26 +32,6 @@ bool IsFlushBesideInlinedDelete(Operation a, Operation b) {
          (b == Operation::kFlushInlined && a == Operation::kInlinedDelete);
 }
 
-bool IsMissingFromFeed(const absl::Status& status) {
-  return absl::IsOutOfRange(status) || absl::IsNotFound(status);
-}
-
-// Whether a rival has ended the file by deleting all of its rows.
-bool WasDeletedWhole(const std::vector<CommitEffects>& rivals, int64_t data_file) {
-  return std::ranges::any_of(rivals, [&](const CommitEffects& rival) {
-    return rival.only_deletes && rival.Removes(data_file);
-  });
-}
-
-// `others` and the files of the actions, sorted.
-std::vector<int64_t> DataFilesOf(const CommitEffects& effects, std::vector<int64_t> others = {}) {
-  for (const Action& action : effects.file_actions) {
-    others.insert(others.end(), action.files.begin(), action.files.end());
-  }
-  std::ranges::sort(others);
-  return others;
-}
-
 // The data files that statements were to end or erase, and that were no longer live. Such a
 // statement matches no row, so the commit would succeed without doing what it was meant to.
 absl::StatusOr<std::vector<int64_t>> FindMissedFiles(const CommitView& commit) {
@@ -227,37 +207,6 @@ class ConflictSearch {
 };
 
 }  // namespace
-
-absl::Status DropRedundantDeletes(RowTransaction* transaction) {
-  const CommitView commit(transaction);
-  if (!IsOvertaken(commit)) return absl::OkStatus();
-  std::vector<RelationRef> deletes = commit.ChangedRelations();
-  std::erase_if(deletes, [](const RelationRef& relation) {
-    const std::optional<InlinedName> name = ParseInlinedName(relation->name);
-    return !name.has_value() || !name->has_deletes() || !relation->begin_column.has_value();
-  });
-  if (deletes.empty()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(const CommitEffects mine, EffectsOf(commit));
-  if (!mine.only_deletes) return absl::OkStatus();
-  const absl::StatusOr<std::vector<CommitEffects>> rivals =
-      EffectsOfRivals(commit, DataFilesOf(mine));
-  if (IsMissingFromFeed(rivals.status())) return absl::OkStatus();  // the history rule refuses it
-  VARVE_RETURN_IF_ERROR(rivals.status());
-  for (const RelationRef& relation : deletes) {
-    std::vector<std::string> handles;
-    VARVE_RETURN_IF_ERROR(commit.ForEachWritten(relation->id, [&](const VisitedRow& row) {
-      if (row.begin() == mine.snapshot && WasDeletedWhole(*rivals, row.Key(0))) {
-        handles.emplace_back(row.version().handle);
-      }
-      return absl::OkStatus();
-    }));
-    for (const std::string& handle : handles) {
-      VARVE_RETURN_IF_ERROR(
-          transaction->Delete(relation, {.handle = handle, .begin = mine.snapshot}));
-    }
-  }
-  return absl::OkStatus();
-}
 
 absl::Status CheckConflictsSinceBase(const CommitView& commit) {
   return commit.adds_snapshot() ? ConflictSearch(&commit).Run() : absl::OkStatus();

@@ -20,10 +20,6 @@ namespace varve {
 
 inline constexpr std::string_view kHistoryRule = "history";
 
-// Takes the inlined deletes out of an overtaken DELETE whose data file a rival DELETE has ended.
-// Their rows are gone already, so the two need not conflict.
-absl::Status DropRedundantDeletes(RowTransaction* transaction);
-
 absl::Status CheckConflictsSinceBase(const CommitView& commit);
 
 }  // namespace varve

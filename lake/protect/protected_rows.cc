@@ -445,7 +445,6 @@ absl::Status ProtectedRows::Insert(const RelationRef& relation, std::span<const 
   }
   VARVE_RETURN_IF_ERROR(rows_.Insert(relation, row));
   released_.NoteInsert(*relation, row);
-  backdated_.NoteInsert(*relation, row);
   return absl::OkStatus();
 }
 

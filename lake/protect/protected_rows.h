@@ -39,7 +39,6 @@
 #include "lake/files/orphan_searches.h"
 #include "lake/files/ownership.h"
 #include "lake/files/relocations.h"
-#include "lake/protect/backdated_deletes.h"
 #include "lake/protect/large_expiry.h"
 #include "lake/protect/released_files.h"
 
@@ -85,7 +84,6 @@ class ProtectedRows {
   absl::Status Truncate(const RelationRef& relation);
 
   // Steps of the commit pipeline (lake/commit_pipeline.h).
-  absl::Status CorrectBackdatedDeletes() { return backdated_.Correct(&rows_); }
   absl::Status CompleteExpiry();
   absl::Status UnscheduleNeededFiles();
   absl::Status CheckNewFiles();
@@ -135,7 +133,6 @@ class ProtectedRows {
   mutable std::atomic<bool> has_listed_data_files_ = false;  // as a search for orphans does
   mutable LargeExpiry expiry_;
   ReleasedFiles released_;
-  BackdatedDeletes backdated_;
   // Of ducklake_snapshot and ducklake_snapshot_changes, those that the client has deleted from, and
   // whether the lake may store rows that had expired before. Such an expiry also removes those.
   std::map<RelationId, bool> expiring_;

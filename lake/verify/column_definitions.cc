@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "catalog/action.h"
 #include "catalog/commit_view.h"
+#include "catalog/lake_version.h"
 #include "lake/hidden_columns.h"
 #include "lake/statistics/live_nulls.h"
 #include "lake/verify/checks.h"
@@ -30,8 +31,9 @@ absl::Status CheckColumnTypes(VerifyRun* run) {
 }
 
 absl::Status CheckHiddenColumns(VerifyRun* run) {
+  VARVE_ASSIGN_OR_RETURN(const std::string version, LakeVersion(run->view()));
   VARVE_ASSIGN_OR_RETURN(const std::vector<TableWithHiddenColumn> tables,
-                         FindTablesWithHiddenColumns(run->view()));
+                         FindTablesWithHiddenColumns(run->view(), version));
   for (const TableWithHiddenColumn& table : tables) {
     run->Report(Rule::kHiddenColumn, BuiltinRelationById(kTable)->name,
                 StrCat("table_id=", table.id),

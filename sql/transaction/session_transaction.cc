@@ -10,16 +10,14 @@
 #include "catalog/scan_path.h"
 #include "interchange/tables/source.h"
 #include "lake/access/commit_check.h"
+#include "lake/client/whole_flush.h"
 #include "lake/commit_pipeline.h"
-#include "lake/guard/flush_rules.h"
 #include "lake/lost_ids.h"
-#include "maintenance/dated_deletes.h"
-#include "maintenance/uncounted_nulls.h"
+#include "maintenance/commit_files.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/system_tables.h"
 #include "sql/tables/varve/varve_tables.h"
 #include "sql/transaction/dump_session.h"
-#include "sql/transaction/nan_flags.h"
 #include "sql/transaction/second_lake.h"
 #include "sql/transaction/serializable_commit.h"
 #include "sql/transaction/unique_keys.h"
@@ -406,7 +404,8 @@ absl::Status SessionTransaction::Release(std::string_view name) {
   return absl::OkStatus();
 }
 
-absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDeletes* dated) const {
+absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake,
+                                                 ClientFileChecks* files) const {
   PendingCommit pending{.guard = guard_, .statements = &lake->protected_rows, .warn = lake->warn};
   pending.check_constraints = [lake] {
     return CheckUniqueKeysAtCommit(&lake->rows, lake->first_base);
@@ -416,24 +415,9 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake, DatedDel
       exported_.empty()) {
     pending.read_relations = &*copied_out_;
   }
-  if (dated != nullptr && options_.writes_files) {
-    pending.date_deletes = [lake, dated] { return dated->Replace(&lake->rows); };
-    pending.claims_data_path = true;
-  }
-  const auto keep_turn = [lake] { RenewTurnToCommit(*lake); };
-  pending.correct_nan_flags = [&] {
-    return CorrectNanFlags({.reads_buckets = options_.writes_files, .keep_turn = keep_turn},
-                           &lake->rows);
-  };
-  if (!options_.worker_program.empty()) {
-    pending.check_uncounted_nulls = [&] {
-      return CheckUncountedNulls(*lake->lake->catalog, lake->rows,
-                                 {.worker_program = options_.worker_program,
-                                  .reads_buckets = options_.writes_files,
-                                  .keep_turn = keep_turn,
-                                  .warn = lake->warn});
-    };
-  }
+  pending.client = client_;
+  pending.files = files;
+  pending.claims_data_path = files != nullptr && options_.writes_files;
   pending.retired_ids = database_->retired_ids();
   if (is_restoring_) {
     VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));
@@ -488,13 +472,16 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
   if (changed != nullptr) {
     const LakeRef lake = changed->lake;
     RenewTurnToCommit(*changed);
-    const bool is_flush = CorrectsCommits(guard_) && FlushesInlinedDeletes(changed->rows);
+    const bool is_flush = CorrectsCommits(guard_) && WouldRetryPartOfFlush(client_, changed->rows);
     const auto error_of = [&](const absl::Status& failure) {
       return WithSqlWords(is_flush ? ForbidRetryOfFlush(failure) : failure, *lake);
     };
-    DatedDeletes dated(lake->catalog.get(), options_.worker_program,
-                       [&changed] { RenewTurnToCommit(*changed); });
-    if (const absl::Status status = PrepareToCommit(changed.get(), &dated); !status.ok()) {
+    CommitFiles files(lake->catalog.get(),
+                      {.worker_program = options_.worker_program,
+                       .writes_files = options_.writes_files,
+                       .keep_turn = [&changed] { RenewTurnToCommit(*changed); },
+                       .warn = changed->warn});
+    if (const absl::Status status = PrepareToCommit(changed.get(), &files); !status.ok()) {
       return error_of(status);
     }
     changed->shown.clear();  // a large commit needs the memory
@@ -512,7 +499,7 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
     const ActorScope scope(committer);
     const absl::Status status =
         changed->rows.Commit(std::move(on_written), written_.get()).status();
-    if (!absl::IsAlreadyExists(status)) dated.Keep();  // only that is sure to have written nothing
+    if (!absl::IsAlreadyExists(status)) files.Keep();  // only that is sure to have written nothing
     if (!status.ok()) return error_of(PreferSerializationFailure(status, *changed));
   }
   created_schemas_.clear();

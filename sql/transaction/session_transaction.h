@@ -18,6 +18,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "catalog/commit_queue.h"
+#include "lake/client/client_kind.h"
 #include "lake/files/relocations.h"
 #include "lake/guard/guard_mode.h"
 #include "sql/transaction/authority.h"
@@ -27,7 +28,7 @@
 #include "sql/transaction/lake_table.h"
 
 namespace varve {
-class DatedDeletes;
+class ClientFileChecks;
 }
 
 namespace varve::sql {
@@ -79,6 +80,7 @@ class SessionTransaction {
   // something that is now hidden.
   bool SetCaller(CallerRef caller);
   void SetGuard(GuardMode mode) { guard_ = mode; }
+  void SetClient(ClientKind client) { client_ = client; }
   // Whether a restore of a dump commits it (dump_session.h).
   void SetRestoring(bool is_restoring) { is_restoring_ = is_restoring; }
   // Changes of users, which the session stores after Commit.
@@ -155,7 +157,7 @@ class SessionTransaction {
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
   void NoteReads(const PgQuery__Node* statement);
   // Runs the commit pipeline on the changes in a lake.
-  absl::Status PrepareToCommit(LakeTransaction* lake, DatedDeletes* dated = nullptr) const;
+  absl::Status PrepareToCommit(LakeTransaction* lake, ClientFileChecks* files = nullptr) const;
   // Of a schema that it has created, ahead of the commit that decides.
   absl::Status CommitEarly(LakeTransaction* lake);
   // nullptr: the imported snapshot has no such schema.
@@ -171,6 +173,7 @@ class SessionTransaction {
   Options options_;
   CallerRef caller_;
   GuardMode guard_ = GuardMode::kOff;
+  ClientKind client_ = ClientKind::kUnknown;
   std::vector<UserEdit> user_edits_;
   int64_t start_time_;
   std::map<std::string, LakeTransactionRef, std::less<>> lakes_;

@@ -11,6 +11,7 @@ import psycopg2
 from fixture import LakeTest
 
 BASE = 3
+BEGIN_OF_DUCKDB = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ"
 
 
 class Change:
@@ -32,7 +33,20 @@ class Change:
             INSERT INTO ducklake_snapshot SELECT {snapshot}, now(), schema_version + {self.schema_versions},
                 greatest(next_catalog_id, {snapshot + 1}0), greatest(next_file_id, {snapshot + 1}0)
             FROM ducklake_snapshot WHERE snapshot_id = {snapshot - 1};
-            {self.sql.format(s=snapshot)};
+            {self.rows_at(snapshot)}"""
+
+    def as_duckdb(self, cursor, version):
+        """The next snapshot, in the words by which the server recognizes that DuckDB."""
+        cursor.execute("SELECT snapshot_id + 1, schema_version, next_catalog_id, next_file_id FROM ducklake_snapshot"
+                       " ORDER BY 1 DESC LIMIT 1")
+        snapshot, schema_version, *next_ids = cursor.fetchone()
+        objects, files = (max(next_id, (snapshot + 1) * 10) for next_id in next_ids)
+        prefix = {"1.5": "", "2.0": "SET LOCAL extra_float_digits = 3;"}[version]
+        return (f"{prefix}INSERT INTO public.ducklake_snapshot VALUES ({snapshot}, NOW(),"
+                f" {schema_version + self.schema_versions}, {objects}, {files}); {self.rows_at(snapshot)}")
+
+    def rows_at(self, snapshot):
+        return f"""{self.sql.format(s=snapshot)};
             INSERT INTO ducklake_snapshot_changes (snapshot_id, changes_made) VALUES ({snapshot}, '{self.listed}')"""
 
 
@@ -134,11 +148,11 @@ class GuardTest(LakeTest):
     def retry(self, change, base=BASE, first="", **login):
         """Commits work that was done at `base`, as a client does after a lost race. Returns the error, or None."""
         with self.server.cursor(**login) as cursor:
-            cursor.execute(f"""BEGIN ISOLATION LEVEL REPEATABLE READ; {first};
-                SELECT snapshot_id, changes_made FROM ducklake_snapshot_changes WHERE snapshot_id > {base};
-                SELECT max(snapshot_id) + 1 FROM ducklake_snapshot""")
+            cursor.execute(f"""{BEGIN_OF_DUCKDB}; {first};
+                SELECT snapshot_id, changes_made FROM ducklake_snapshot_changes WHERE snapshot_id > {base}""")
+            statements = change.as_duckdb(cursor, "1.5")
             try:
-                cursor.execute(change.at(cursor.fetchone()[0]))
+                cursor.execute(statements)
                 cursor.execute("COMMIT")
             except psycopg2.Error as error:
                 return error
@@ -309,14 +323,24 @@ class GuardTest(LakeTest):
         self.assertIsNone(self.retry(RETRIED_FLUSH))
         self.assertEqual(self.inlined_deletes(), [])
 
-    def test_a_flush_that_loses_at_commit_is_not_retried(self):
+    def lose_a_flush_at_commit(self, version):
         self.start()
         with self.server.cursor() as cursor:
-            cursor.execute(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {FLUSH.at(BASE + 1)}")
+            cursor.execute(BEGIN_OF_DUCKDB)
+            cursor.execute(FLUSH.as_duckdb(cursor, version))
             self.assertEqual(self.server.sql(RENAME.at(BASE + 1)), [])
-            with self.assertRaisesRegex(psycopg2.errors.SerializationFailure, "whole-flush") as caught:
+            with self.assertRaises(psycopg2.Error) as caught:
                 cursor.execute("COMMIT")
-        self.assertNotRegex(str(caught.exception), "primary key|unique|conflict|concurrent")
+        return caught.exception
+
+    def test_a_flush_of_duckdb_15_that_loses_at_commit_is_not_retried(self):
+        error = self.lose_a_flush_at_commit("1.5")
+        self.assertIsInstance(error, psycopg2.errors.SerializationFailure)
+        self.assertIn("whole-flush", str(error))
+        self.assertNotRegex(str(error), "primary key|unique|conflict|concurrent")
+
+    def test_a_flush_of_duckdb_20_that_loses_at_commit_is_retried(self):
+        self.assertIn("unique constraint", str(self.lose_a_flush_at_commit("2.0")))
 
     def test_a_retried_delete_is_not_taken_for_a_flush(self):
         self.start(delete_by_file(20), RENAME)

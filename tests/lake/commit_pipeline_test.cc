@@ -3,11 +3,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <fstream>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/strings.h"
+#include "lake/client/client_faults.h"
 
 namespace varve {
 namespace {
@@ -25,6 +28,24 @@ TEST(CommitPipeline, TheManualListsEveryStepInOrder) {
   }
   std::getline(manual, line);
   EXPECT_EQ(line, "");
+}
+
+TEST(CommitPipeline, TheManualListsEveryClientFaultInOrder) {
+  constexpr auto kScopes = std::to_array<std::string_view>(
+      {"Any client", "Commits of DuckDB 1.5", "Lakes of DuckLake 1.0"});
+  std::ifstream manual(StrCat(VARVE_SOURCE_DIR, "/docs/client-faults.md"));
+  std::vector<std::string> rows;
+  for (std::string line; std::getline(manual, line);) {
+    if (line.starts_with("| `")) rows.push_back(line);
+  }
+  const std::vector<ClientFaultInfo> faults = ListClientFaults();
+  ASSERT_EQ(rows.size(), faults.size());
+  for (size_t i = 0; i < faults.size(); ++i) {
+    const ClientFaultInfo& fault = faults[i];
+    EXPECT_THAT(rows[i],
+                testing::StartsWith(StrCat("| `", fault.name, "` | ", fault.clients, " | ",
+                                           kScopes.at(static_cast<size_t>(fault.scope)), " | ")));
+  }
 }
 
 }  // namespace

@@ -1,0 +1,35 @@
+#include "lake/client/client_kind.h"
+
+#include <cstddef>
+#include <utility>
+
+namespace varve {
+namespace {
+
+bool InsertsSnapshotAsDuckDb15(std::string_view text) {
+  // The statement is short, which spares the search in the long ones that insert files and rows.
+  constexpr size_t kLongestStatement = 400;
+  if (text.size() > kLongestStatement || !text.starts_with("INSERT INTO ")) return false;
+  const size_t values = text.find(".ducklake_snapshot VALUES (");
+  return values != std::string_view::npos &&
+         text.find(", NOW(), ", values) != std::string_view::npos;
+}
+
+}  // namespace
+
+void ClientRecognizer::NoteStatement(std::string_view text) {
+  if (std::exchange(has_ended_, text == "COMMIT" || text == "ROLLBACK")) {
+    kind_ = ClientKind::kUnknown;
+  }
+  // DuckDB sends the short form if it is attached with ISOLATION_LEVEL 'read committed'.
+  is_duckdb_ = is_duckdb_ || text.starts_with("BEGIN TRANSACTION ISOLATION LEVEL ") ||
+               text == "BEGIN TRANSACTION";
+  if (!is_duckdb_ || kind_ != ClientKind::kUnknown) return;
+  if (text.starts_with("SET LOCAL extra_float_digits")) {
+    kind_ = ClientKind::kDuckDb20;
+  } else if (InsertsSnapshotAsDuckDb15(text)) {
+    kind_ = ClientKind::kDuckDb15;
+  }
+}
+
+}  // namespace varve
