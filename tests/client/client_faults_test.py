@@ -1,15 +1,17 @@
-"""DuckDB has each fault that random histories leave out with a catalog in a file too, so none of them is Varve's.
+"""DuckDB has each of its named faults with a catalog in a file too, so none of them is Varve's.
 
 A failure here means that history/client_faults.py and docs/wrong-answers.md list the wrong versions for a fault.
 """
 
 import contextlib
+import itertools
 import tempfile
 import unittest
 
-from harness import CommandError, DuckDb
+from harness import CommandError, DuckDb, client_version
 from history import client_faults
 
+CATALOG = "<catalog>"  # stands for the path of the lake's catalog
 FILE = "CREATE TABLE t AS SELECT range::INT AS i, 0 AS j FROM range(100);"
 MORE = "INSERT INTO t SELECT range, 0 FROM range(100, 200);"
 INLINED = "INSERT INTO t VALUES (100, 0);"
@@ -55,8 +57,6 @@ CASES = {
     "constant-rounded": ("ALTER TABLE t ALTER i TYPE DOUBLE; SELECT count(*) FROM t WHERE i = 10.4", 0),
     "past-of-widened-column": (
         "ALTER TABLE t ALTER i TYPE BIGINT; SELECT count(*) FROM t AT (VERSION => 1) WHERE i >= 50", 50),
-    "filtered-past-of-merged-file": (
-        f"{INLINED} {MORE} {MERGE} {FLUSH} SELECT count(*) FROM t AT (VERSION => 2) WHERE i > 5", 95),
     "sorted-merge-row-ids": (
         f"{MORE} ALTER TABLE t SET SORTED BY (i DESC); {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
     "first-delete-misdated": (
@@ -93,15 +93,44 @@ CASES = {
     "blob-partition": (
         "CREATE TABLE u (i INT, b BLOB); ALTER TABLE u SET PARTITIONED BY (b);"
         r"INSERT INTO u SELECT i, '\xFF' FROM t; SELECT count(*) FROM u", 100),
+    "decimal-widened-twice": (
+        "CREATE TABLE u AS SELECT 0.3::DECIMAL(9, 2) AS x FROM t; ALTER TABLE u ALTER x TYPE FLOAT;"
+        "ALTER TABLE u ALTER x TYPE DOUBLE; SELECT x FROM u", 0.30000001192092896),
+    "flush-in-two-time-zones": (
+        "SET GLOBAL TimeZone = 'UTC'; SET TimeZone = 'Europe/Berlin';"
+        "CREATE TABLE u (i INT, k TIMESTAMPTZ); ALTER TABLE u SET PARTITIONED BY (month(k));"
+        "INSERT INTO u VALUES (0, '2020-03-31 23:30:00+00'), (1, '2020-03-15 12:00:00+00');"
+        f"DELETE FROM u WHERE i = 0; {FLUSH} SELECT i FROM u", 1),
+    "nan-in-earlier-row-group": (
+        "CALL lake.set_option('parquet_row_group_size', 2048);"
+        "CREATE TABLE u AS SELECT if(range = 5, 'nan'::DOUBLE, range) AS x FROM range(10000);"
+        "SELECT count(*) FROM u WHERE x > 1e9", 1),
+    "added-file-deleted": (
+        "SET VARIABLE added = (SELECT data_path || 'added.parquet' FROM ducklake_settings('lake'));"
+        "COPY (FROM t) TO (getvariable('added')) (FORMAT parquet);"
+        "BEGIN; CALL ducklake_add_data_files('lake', 't', getvariable('added')); DELETE FROM t; ROLLBACK;"
+        "SELECT count(*) FROM glob(getvariable('added'))", 1),
+    "own-rows-in-past": (f"BEGIN; {MORE} SELECT count(*) FROM t AT (VERSION => 1) WHERE i % 2 = 0", 50),
+    "default-text-null": (
+        "CREATE TABLE u (i INT, s VARCHAR DEFAULT 'NULL'); INSERT INTO u (i) VALUES (1); SELECT s FROM u", "NULL"),
+    "later-names-in-past": (
+        "CREATE TABLE u (i INT); ALTER TABLE t RENAME j TO x;"
+        "INSERT INTO u FROM range(20); INSERT INTO u FROM range(20);"
+        f"USE memory; DETACH lake; ATTACH 'ducklake:{CATALOG}' AS lake; USE lake; {MERGE}"
+        "SELECT column_name FROM (DESCRIBE FROM t AT (VERSION => 2))", "j"),
+    "change-after-flush": (
+        f"DELETE FROM t WHERE i = 1; BEGIN; {FLUSH} DELETE FROM t WHERE i > 50; COMMIT; SELECT count(*) FROM t", 50),
+    "not-null-on-added-column": (
+        "ALTER TABLE t ADD COLUMN x INT DEFAULT 5; ALTER TABLE t ALTER x SET NOT NULL; SELECT count(x) FROM t", 100),
 }
 
 
-def answer(statements):
-    """The last value that the statements return in a new lake, or their error."""
+def answer(statements, options):
+    """The last value that the statements return in a new lake, or their error. The options are those of ATTACH."""
     with tempfile.TemporaryDirectory() as folder, contextlib.closing(DuckDb()) as duck:
-        duck.sql(f"ATTACH 'ducklake:{folder}/catalog' AS lake; USE lake; {FILE}")
+        duck.sql(f"ATTACH 'ducklake:{folder}/catalog' AS lake {options}; USE lake; {FILE}")
         try:
-            return duck.sql(statements)[-1][0]
+            return duck.sql(statements.replace(CATALOG, f"{folder}/catalog"))[-1][0]
         except CommandError as error:
             return error.message
 
@@ -109,7 +138,9 @@ def answer(statements):
 class ClientFaultsTest(unittest.TestCase):
     def test_the_client_has_exactly_the_listed_faults(self):
         self.assertEqual(CASES.keys(), client_faults.LINES.keys())
-        for fault, (statements, right) in CASES.items():
-            with self.subTest(fault):
-                found = answer(statements)
-                self.assertEqual(found != right, client_faults.has(fault), f"expected {right}, found {found}")
+        formats = ["", "(DUCKLAKE_VERSION '1.0')"] if client_version() >= (2, 0) else [""]
+        for (fault, (statements, right)), options in itertools.product(CASES.items(), formats):
+            with self.subTest(fault, options=options):
+                found = answer(statements, options)
+                self.assertEqual(found != right, client_faults.release_has(client_version(), fault),
+                                 f"expected {right}, found {found}")

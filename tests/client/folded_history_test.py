@@ -3,7 +3,6 @@
 import unittest
 
 from harness import writing_server
-from history import client_faults
 from history.lake import allow_encryption
 
 HEAD = "SELECT max(snapshot_id) FROM lake.snapshots()"
@@ -53,9 +52,7 @@ class FoldedHistoryTest(unittest.TestCase):
                          "DELETE FROM t WHERE id IN (40, 61)"])
 
     def test_updates(self):
-        workaround = ["SET disabled_optimizers = 'filter_pushdown'"] * client_faults.has("filtered-past-of-merged-file")
-        self.check(workaround,
-                   [f"UPDATE t SET c0 = c0 + 1 WHERE {rows}" for rows in ("id < 20", "id IN (3, 61)", "id = 3")])
+        self.check(late=[f"UPDATE t SET c0 = c0 + 1 WHERE {rows}" for rows in ("id < 20", "id IN (3, 61)", "id = 3")])
 
     def test_sorting(self):
         self.check(["ALTER TABLE t SET SORTED BY (c0, id DESC)"], ["DELETE FROM t WHERE id % 3 = 0"])

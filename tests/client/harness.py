@@ -69,6 +69,16 @@ def version_of_shell(path):
     return tuple(map(int, re.match(r"v(\d+)\.(\d+)\.(\d+)", printed.stdout).groups()))
 
 
+def format_1_0(variable="DUCKDB"):
+    """The options of ATTACH that create a lake in DuckLake's format 1.0. Without them, DuckDB 2.0 creates 1.1."""
+    return ["DUCKLAKE_VERSION '1.0'"] if client_version(variable) >= (2, 0) else []
+
+
+def inlined_column(name):
+    """What "row_id", "begin_snapshot" or "end_snapshot" is called in the inlined tables of the client's own format."""
+    return f"_ducklake_{name}" if client_version() >= (2, 0) else name
+
+
 def run_varve(*arguments, stdin=""):
     """Runs a varve command that must succeed, and returns the finished process."""
     words = [str(argument) for argument in arguments]
@@ -305,13 +315,13 @@ class Server:
         varve("user", action, "client", f"--role={role}", f"--lakes={self.folder / 'lakes'}", stdin="pw\n")
         self.login = " user=client password=pw"
 
-    def new_shell(self):
-        self.shells.append(DuckDb())
+    def new_shell(self, variable="DUCKDB"):
+        self.shells.append(DuckDb(variable))
         return self.shells[-1]
 
-    def attach(self, lake="lake", *options):
+    def attach(self, lake="lake", *options, variable="DUCKDB"):
         """A new shell that has the lake, created if missing, attached as `lake` and in use. Options are ATTACH's."""
-        shell = self.new_shell()
+        shell = self.new_shell(variable)
         listed = ", ".join([f"DATA_PATH '{self.data_path(lake)}/'", *options])
         shell.sql(f"ATTACH 'ducklake:postgres:{self.conninfo(lake)}' AS lake ({listed}); USE lake")
         return shell
@@ -355,8 +365,8 @@ class BucketServer(Server):
             found = {path.parent for path in (self.bucket / name).rglob("xl.meta")}
         return {path for path in found if not is_record(path)}
 
-    def new_shell(self):
-        shell = super().new_shell()
+    def new_shell(self, variable="DUCKDB"):
+        shell = super().new_shell(variable)
         shell.sql(f"CREATE SECRET (TYPE s3, KEY_ID 'testkey', SECRET 'testsecret', ENDPOINT '{self.address}',"
                   " URL_STYLE 'path', USE_SSL false)")
         return shell
@@ -372,8 +382,8 @@ class ServerBeside(Server):
     def data_path(self, lake="lake"):
         return self.original.data_path()
 
-    def new_shell(self):
-        return self.original.new_shell()
+    def new_shell(self, variable="DUCKDB"):
+        return self.original.new_shell(variable)
 
 
 def eventually(condition):

@@ -6,7 +6,7 @@ import re
 import unittest
 
 from harness import iceberg
-from history import client_faults, concurrent
+from history import concurrent
 from history.checks import Effort
 from history.runner import MIXES, SERVER_FLAGS, HistoryFailed, Tally, make_plan, run
 
@@ -87,8 +87,6 @@ class CorrectionTest(unittest.TestCase):
                                   "stop_inlining create_table insert_file update insert_file merge")
 
     def test_filters_miss_older_files_unless_every_bucket_lists_them(self):
-        if client_faults.client_line() != "1.5":
-            self.skipTest("histories of this client leave out bucket-over-rows")
         self.assert_fails_without("bucket", "wrong filter", "create_table insert_file partition delete delete",
                                   switch="VARVE_TEST_DISABLE_FILE_RULE")
 

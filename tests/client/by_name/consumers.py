@@ -5,6 +5,7 @@ import re
 from by_name.lake import Ref, expect
 from by_name.model import State
 from harness import CommandError
+from history.client_faults import release_has
 
 
 class Mirror:
@@ -27,14 +28,15 @@ class Mirror:
             SELECT table_id, to_regclass('ducklake_inlined_delete_' || table_id) IS NOT NULL
             FROM ducklake_table t JOIN ducklake_schema s USING (schema_id)
             WHERE t.end_snapshot IS NULL AND table_name = '{name}' AND schema_name = '{schema}'""")
-        faults = [  # first-delete-misdated
-            f"""SELECT 1 FROM ducklake_delete_file d JOIN ducklake_data_file f USING (data_file_id)
-                WHERE f.table_id = {table_id} AND f.partial_max IS NOT NULL AND d.partial_max IS NULL
-                AND d.begin_snapshot >= {first}"""]
-        if has_inlined_deletes:  # inlined-deletes-of-ended-file
+        faults = []
+        if release_has(lake.duck.version, "first-delete-misdated"):
+            faults.append(f"""SELECT 1 FROM ducklake_delete_file d JOIN ducklake_data_file f USING (data_file_id)
+                              WHERE f.table_id = {table_id} AND f.partial_max IS NOT NULL AND d.partial_max IS NULL
+                              AND d.begin_snapshot >= {first}""")
+        if has_inlined_deletes and release_has(lake.duck.version, "inlined-deletes-of-ended-file"):
             faults.append(f"""SELECT 1 FROM ducklake_inlined_delete_{table_id} JOIN ducklake_data_file
                               ON file_id = data_file_id WHERE end_snapshot BETWEEN {first} AND {last}""")
-        return bool(lake.metadata(lake.main, " UNION ALL ".join(faults)))
+        return bool(faults) and bool(lake.metadata(lake.main, " UNION ALL ".join(faults)))
 
     def poll(self, is_undo):
         lake = self.lake

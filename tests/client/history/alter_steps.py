@@ -103,9 +103,7 @@ def partition(lake, rng, table):
     by_value = f"year({name})" if is_date else name
     # By its key, each row would get a file. A TEXT is too long for the name of a folder.
     needs_bucket = i == KEY or table.columns[i].type == "TEXT" or client_faults.spoils_partitions(table.columns[i])
-    by_bucket = (needs_bucket or rng.random() < 0.4) and not client_faults.spoils_buckets(lake.model, table, i)
-    if needs_bucket and not by_bucket:
-        raise NotApplicable
+    by_bucket = needs_bucket or rng.random() < 0.4
     key = f"bucket({rng.choice([2, 3])}, {name})" if by_bucket else by_value
     return f"ALTER TABLE {table.path} SET PARTITIONED BY ({key})", replace(table, partitioned_by=i)
 

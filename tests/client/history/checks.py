@@ -57,7 +57,7 @@ def check_all(lake, shell, asked, answers):
             if found != expected:
                 reader = "" if shell is lake.duck else ", in another shell"
                 raise Mismatch(f"wrong {question.kind} on {lake.name}{reader}: {part}: {difference(expected, found)}\n"
-                               f"{question.query}")
+                               f"{question.query}\nasked by DuckDB {shell.version}")
 
 
 def questions_about(lake, snapshot, table_id):
@@ -84,13 +84,7 @@ def check_answers(lake, rng, snapshot, table_id, shell=None):
     asked = [about.scan(conditions), *(about.filter_around(rng, conditions) for _ in range(lake.world.effort.filters))]
     # In the past DuckDB scans for these, so there one column stands for all.
     columns = about.leaves if snapshot == lake.model.head else [rng.choice(list(about.leaves))]
-    shell = shell or lake.duck
-    avoids_pushdown = snapshot != lake.model.head and client_faults.spoils_pushdown(lake, snapshot, about.table)
-    if avoids_pushdown:
-        shell.sql("SET disabled_optimizers = 'filter_pushdown'")
-    ask(lake, shell, [*asked, about.count(), *map(about.extremes, columns)])
-    if avoids_pushdown:
-        shell.sql("RESET disabled_optimizers")
+    ask(lake, shell or lake.duck, [*asked, about.count(), *map(about.extremes, columns)])
     check_row_ids(lake, table_id, about)
 
 

@@ -3,59 +3,65 @@
 docs/wrong-answers.md lists them under the same names. ../client_faults_test.py shows each without Varve.
 """
 
-import functools
 import itertools
 import re
 from collections import Counter
 
-from harness import DuckDb
+from harness import client_version
+from history import clients
 from history.model import INLINING_LIMIT, KEY
 from history.values import NEGATIVE_ZERO, TYPES, has_twins, in_order, rank
 
 # The lines of DuckDB that have each fault. A line that is not listed is asked everything.
 LINES = {
     "alter-after-inlined-insert": ("1.5", "2.0"),
-    "struct-between-inlined-inserts": ("1.5", "2.0"),
-    "new-field-altered": ("1.5", "2.0"),
-    "write-after-reset-partitioning": ("1.5", "2.0"),
-    "default-lost-after-widening": ("1.5", "2.0"),
-    "inlined-floats-widened": ("1.5", "2.0"),
+    "struct-between-inlined-inserts": ("1.5",),
+    "new-field-altered": ("1.5",),
+    "write-after-reset-partitioning": ("1.5",),
+    "default-lost-after-widening": ("1.5",),
+    "inlined-floats-widened": ("1.5",),
     "new-float-default-widened": ("1.5", "2.0"),
-    "update-of-new-rows": ("1.5", "2.0"),
-    "rewrite-beside-inlined-rows": ("1.5", "2.0"),
-    "sort-column-changed": ("1.5", "2.0"),
-    "sort-column-renamed": ("1.5", "2.0"),
-    "bucket-in-transaction": ("1.5", "2.0"),
-    "bucket-over-rows": ("1.5", "2.0"),
+    "update-of-new-rows": ("1.5",),
+    "rewrite-beside-inlined-rows": ("1.5",),
+    "sort-column-changed": ("1.5",),
+    "sort-column-renamed": ("1.5",),
+    "bucket-in-transaction": ("1.5",),
+    "bucket-over-rows": ("1.5",),  # Varve corrects it, so histories leave nothing out.
     "constant-rounded": ("1.5",),
     "past-of-widened-column": ("1.5",),
-    "filtered-past-of-merged-file": ("2.0",),
-    "sorted-merge-row-ids": ("1.5", "2.0"),
-    "first-delete-misdated": ("1.5", "2.0"),
-    "filtered-changes": ("1.5", "2.0"),
-    "flushed-row-changed-twice": ("1.5", "2.0"),
-    "inlined-deletes-of-ended-file": ("1.5", "2.0"),
-    "changes-of-replaced-vector": ("1.5", "2.0"),
+    "sorted-merge-row-ids": ("1.5",),
+    "first-delete-misdated": ("1.5",),
+    "filtered-changes": ("1.5",),
+    "flushed-row-changed-twice": ("1.5",),
+    "inlined-deletes-of-ended-file": ("1.5",),
+    "changes-of-replaced-vector": ("1.5",),
     "orphaned-vectors-stay": ("1.5",),
-    "changes-repeated": ("1.5", "2.0"),
+    "changes-repeated": ("1.5",),
     "parquet-changes-values": ("1.5", "2.0"),
-    "equal-values-confused": ("1.5", "2.0"),
-    "bloom-filter-misses": ("1.5", "2.0"),
-    "blob-partition": ("1.5", "2.0"),
+    "equal-values-confused": ("1.5",),
+    "bloom-filter-misses": ("1.5",),
+    "blob-partition": ("1.5",),
+    # No history draws the statements that meet the remaining faults.
+    "decimal-widened-twice": ("1.5", "2.0"),
+    "flush-in-two-time-zones": ("1.5",),
+    "nan-in-earlier-row-group": ("1.5",),
+    "added-file-deleted": ("1.5",),
+    "own-rows-in-past": ("1.5",),
+    "default-text-null": ("1.5",),
+    "later-names-in-past": ("1.5",),
+    "change-after-flush": ("1.5",),
+    "not-null-on-added-column": ("1.5",),
 }
 
 
-@functools.cache
-def client_line():
-    shell = DuckDb()
-    [(version,)] = shell.sql("SELECT version()")
-    shell.close()
-    line = ".".join(version.removeprefix("v").split(".")[:2])
-    return "2.0" if line == "2.1" and "dev" in version else line  # as a build of the 2.0 line's sources calls itself
+def release_has(version, fault):
+    """Whether the DuckDB of a version such as (2, 0, 1) has the fault."""
+    return f"{version[0]}.{version[1]}" in LINES[fault]
 
 
 def has(fault):
-    return client_line() in LINES[fault]
+    """Whether any client of the history has the fault. What one client has written wrongly, the other reads so."""
+    return any(release_has(client_version(client), fault) for client in clients.variables())
 
 
 def field_names(table):
@@ -144,8 +150,14 @@ def spoils_change(change, earlier):
     return bool(earlier) and any(has(fault) and test(change, earlier) for fault, test in tests.items())
 
 
-def explains_failed_rewrite(message):
-    return has("rewrite-beside-inlined-rows") and bool(re.search("inlined-data aggregates.*column", message))
+def explains_failed_rewrite(shell, message):
+    return (release_has(shell.version, "rewrite-beside-inlined-rows")
+            and bool(re.search("inlined-data aggregates.*column", message)))
+
+
+def explains_refused_flush(shell, message):
+    """../commit_path_test.py shows that the flushes of DuckDB 1.5 which this rule refuses do harm."""
+    return shell.version < (2, 0) and "guard rule flush-positions" in message
 
 
 def spoils_compaction(model):
@@ -159,16 +171,6 @@ def spoils_compaction(model):
         for i, table in model.now.tables.items() for state in model.states if i in state.tables)
 
 
-def spoils_buckets(model, table, column_id):
-    """Whether the column may be widened, or the table has rows, or had some that a flush may yet write to a file.
-
-    Varve corrects this for 1.5, which tells the catalog what bucket it looks for.
-    """
-    earlier = (each for state in model.states for each in state.tables.values() if each.path == table.path)
-    return has("bucket-over-rows") and client_line() != "1.5" and (
-        column_id != KEY or any(each.rows for each in (table, *earlier)))
-
-
 def spoils_conditions(model, snapshot, table_id, column_id):
     """Whether a live column has become a DOUBLE since, and may have kept its bounds for having a single value."""
     then, now = model.states[snapshot].tables[table_id], model.now.tables.get(table_id)
@@ -176,13 +178,6 @@ def spoils_conditions(model, snapshot, table_id, column_id):
     values = {record[column_id] for record in then.records.values()} - {None}
     return (has("past-of-widened-column") and bool(now) and len(values) <= 1
             and column.type != now.columns.get(column_id, column).type == "DOUBLE")
-
-
-def spoils_pushdown(lake, snapshot, table):
-    """Whether the snapshot shows only a part of one of the table's files."""
-    return has("filtered-past-of-merged-file") and bool(lake.query_catalog(
-        "SELECT f.path FROM ducklake_data_file f JOIN ducklake_table USING (table_id) "
-        f"WHERE table_name = '{table.name}' AND f.begin_snapshot <= {snapshot} AND partial_max > {snapshot}"))
 
 
 def spoils_constant(column, constant):

@@ -15,7 +15,8 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
-from harness import CommandError, DuckDb, Server, varve
+from harness import CommandError, Server, varve
+from history import clients
 from history.faults import KINDS, Fault, Relay
 from history.lake import Mismatch
 from history.runner import HistoryFailed, create_lake
@@ -98,9 +99,9 @@ class History:
         self.transcript += lines
         self.tally.done["(retraction)"] += sum("retracted, as" in line for line in lines)
 
-    def attach(self, relay):
-        duck = DuckDb()
-        self.server.shells.append(duck)
+    def attach(self, client, relay):
+        variables = clients.variables()
+        duck = self.server.new_shell(variables[client % len(variables)])
         duck.sql(f"ATTACH 'ducklake:postgres:host=127.0.0.1 port={relay.port} dbname=lake sslmode=disable "
                  "gssencmode=disable' AS lake; USE lake; SET ducklake_retry_wait_ms = 10")
         return duck
@@ -124,7 +125,7 @@ class History:
                 # DuckDB 1.5 can fail an assertion when a query of a flush gets no answer, and is unusable then.
                 if "INTERNAL Error" in error and (met or process is not self.server.process):
                     self.tally.done["(client restart)"] += 1
-                    duck = self.attach(relay)
+                    duck = self.attach(client, relay)
         relay.fault = None
         return duck
 
@@ -159,7 +160,7 @@ class History:
         with contextlib.ExitStack() as stack, ThreadPoolExecutor(CLIENTS) as pool:
             relays = [stack.enter_context(contextlib.closing(Relay(self.server.port, self.restart)))
                       for _ in range(CLIENTS)]
-            ducks = list(pool.map(self.attach, relays))
+            ducks = list(pool.map(self.attach, range(CLIENTS), relays))
             ducks[0].sql(f"BEGIN; CREATE TABLE items AS SELECT range AS id, 0::BIGINT AS v FROM range({FIRST_ITEMS}); "
                          "CREATE TABLE journal (step INT); COMMIT")
             first, second, *_ = pool.map(self.work, range(CLIENTS), ducks, relays)

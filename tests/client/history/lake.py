@@ -6,8 +6,8 @@ import itertools
 import re
 from collections import defaultdict
 
-from harness import CommandError, DuckDb
-from history import values
+from harness import CommandError
+from history import client_faults, clients, values
 from history.model import Model
 
 
@@ -47,6 +47,8 @@ class World:
 
     def __init__(self, server, effort, store=None):
         self.server, self.effort, self.store = server, effort, store
+        self.client = clients.FIRST  # the one that acts and asks at the moment
+        self.spare_shells = {}  # by client
         self.palette = values.ORDINARY
         self.focus = {}  # column id -> what the palette has drawn for it
         self.drawn = defaultdict(set)  # column id -> all values that it was ever to get
@@ -67,10 +69,16 @@ class World:
     def lakes_and_refs(self):
         return [each for lake in self.lakes for each in (lake, *lake.refs.values())]
 
-    @functools.cached_property
+    def each_client(self):
+        """Makes each client the current one in turn."""
+        for self.client in clients.variables():
+            yield self.client
+
+    @property
     def spare_shell(self):
-        self.server.shells.append(DuckDb())
-        return self.server.shells[-1]
+        if self.client not in self.spare_shells:
+            self.spare_shells[self.client] = self.server.new_shell(self.client)
+        return self.spare_shells[self.client]
 
 
 class Lake:
@@ -78,21 +86,30 @@ class Lake:
         self.world, self.server, self.name, self.model = world, world.server, name, model
         self.refs = {}  # name -> Ref
         self.merges = {}  # the name of a branch -> the first and last snapshot of its merge
-        self.start_shell()
+        self.start_shells()
 
-    def new_shell(self):
-        shell = self.server.attach(self.name)
+    def new_shell(self, client):
+        shell = self.server.attach(self.name, variable=client)
         if self.world.is_encrypted:
             allow_encryption(shell)
         return shell
 
-    def start_shell(self):
-        self.duck = self.new_shell()
+    def start_shells(self):
+        self.shells = {client: self.new_shell(client) for client in clients.variables()}
+
+    def close_shells(self):
+        for shell in self.shells.values():
+            shell.close()
+
+    @property
+    def duck(self):
+        """The shell of the current client."""
+        return self.shells[self.world.client]
 
     @functools.cached_property
     def clients(self):
-        """The lake's own shell and two more, which stay attached too."""
-        return [self.duck, self.new_shell(), self.new_shell()]
+        """Three shells that stay attached, among them the lake's own."""
+        return [*self.shells.values(), *(self.new_shell(clients.FIRST) for _ in range(3 - len(self.shells)))]
 
     def serial(self):
         """A number that no name or value of this history has yet."""
@@ -107,15 +124,15 @@ class Lake:
         return value
 
     def note(self, text):
-        self.world.transcript.append(f"{self.name} at {self.model.head}: {text}")
+        client = f", {clients.name_of(self.world.client)}" if len(self.shells) > 1 else ""
+        self.world.transcript.append(f"{self.name} at {self.model.head}{client}: {text}")
 
     def sql(self, statements):
         self.note(statements)
         try:
             return self.duck.sql(statements)
         except CommandError as error:
-            # ../commit_path_test.py shows that the flushes which this rule refuses do harm.
-            if "guard rule flush-positions" in error.message:
+            if client_faults.explains_refused_flush(self.duck, error.message):
                 raise Refused(" ".join(error.message.splitlines()[:2])) from error
             raise
 
@@ -137,9 +154,10 @@ class Lake:
         return self.server.varve(*arguments, lake=self.name)
 
     def reattach(self):
-        """Drops the client's connections and cached definitions."""
+        """Drops the clients' connections and cached definitions."""
         self.note("attach again")
-        self.duck.sql(f"USE memory; DETACH lake; "
+        for shell in self.shells.values():
+            shell.sql(f"USE memory; DETACH lake; "
                       f"ATTACH 'ducklake:postgres:{self.server.conninfo(self.name)}' AS lake; USE lake")
 
     @contextlib.contextmanager
@@ -182,7 +200,8 @@ class Ref(Lake):
         self.main, self.kind, self.ref_name = main, kind, name
         self.fork = self.start = 0  # the last snapshot that it shares with main, and the one that its own follow
         self.family = object()  # the same for refs that share own snapshots
-        self.obstacle = None  # why it cannot be merged
+        self.base = None  # the State that a merge compares both sides with, or None if the model does not know it
+        self.was_updated = False
         self.has_hidden_changes_on_main = False  # ones that no state of the model shows
 
     def start_at(self, source, snapshot):
@@ -190,14 +209,31 @@ class Ref(Lake):
         self.model = source.model.fork(snapshot)
         self.model.advance(max(self.snapshots()), self.model.now)  # A branch may pass over some numbers.
         self.model.expired |= set(range(snapshot + 1, self.model.head))
-        self.fork, self.start, self.family, self.obstacle = snapshot, self.model.head, object(), None
+        self.fork = snapshot if source is self.main else min(source.fork, snapshot)
+        self.start, self.family = self.model.head, object()
+        self.base, self.was_updated = self.model.states[self.fork], False
         if source is not self.main:
-            self.fork, self.obstacle = min(source.fork, snapshot), source.obstacle
             self.has_hidden_changes_on_main = source.has_hidden_changes_on_main
             if source.start < snapshot:
                 self.start, self.family = source.start, source.family
-        if snapshot < source.model.head:
-            self.obstacle = "past snapshot|which was merged"
+                self.base, self.was_updated = source.base, source.was_updated
+            elif source.fork < snapshot and source.base is not self.base:
+                self.base = None  # Main may have merged the snapshots since the fork.
+        if self.fork < self.main.model.head and (source is self.main or snapshot < source.fork):
+            self.has_hidden_changes_on_main = True  # The model does not remember whether there were any since.
+
+    def note_merge_of(self, relative, is_whole):
+        """Main now has the snapshots that the two have in common, so the last of them becomes the merge base.
+
+        After a partial merge or an update, each table has a base of its own. ../by_name/model.py covers those cases.
+        """
+        if not is_whole or self.base is None or self.was_updated or relative.was_updated:
+            self.base = None
+            return
+        for own, theirs in zip(self.model.states[self.start + 1:], relative.model.states[self.start + 1:]):
+            if own is not theirs:
+                break
+            self.start, self.base = self.start + 1, own
 
     def varve(self, *arguments):
         return self.main.varve(*arguments, f"--ref={self.ref_name}")

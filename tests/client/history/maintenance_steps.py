@@ -37,7 +37,7 @@ def rewrite(lake, rng):
     try:
         lake.commit(CALLS["rewrite"].format(""), lake.model.now)
     except CommandError as error:
-        if client_faults.explains_failed_rewrite(error.message):
+        if client_faults.explains_failed_rewrite(lake.duck, error.message):
             raise Refused(error.message.splitlines()[0]) from error
         raise
 
@@ -76,7 +76,7 @@ def maintain_together(lake, rng):
             lake.sql("COMMIT")
     except CommandError as error:
         is_doubling = max(compacted.values(), default=0) > 1 and "guard rule row-count" in error.message
-        if is_doubling or client_faults.explains_failed_rewrite(error.message):
+        if is_doubling or client_faults.explains_failed_rewrite(lake.duck, error.message):
             raise Refused(" ".join(error.message.splitlines()[:2])) from error
         raise
     if max(compacted.values(), default=0) > 1:

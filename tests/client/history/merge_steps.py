@@ -40,15 +40,16 @@ class Merge:
     """Of a branch with main as it is now."""
 
     def __init__(self, branch: Ref, rng: random.Random) -> None:
-        self.branch, self.main = branch, branch.main
-        self.base = branch.model.states[branch.fork]
+        if branch.base is None:
+            raise NotApplicable
+        self.branch, self.main, self.base = branch, branch.main, branch.base
         self.own = branch.model.states[branch.start + 1:]
         self.paths = last_paths([self.base, *self.own])
         self.touched = merging.touched([self.base, *self.own])
         self.is_squashed = rng.random() < 0.25
         self.flags = ["--squash"] * self.is_squashed
         self.left_out: set[int] = set()
-        if self.touched and not branch.obstacle and rng.random() < 0.25:
+        if self.touched and rng.random() < 0.25:
             self.exclude(self.paths[pick(rng, merging.conflicts(self.base, self.main.model.now, branch.model.now)
                                          or self.touched)])
 
@@ -76,9 +77,6 @@ class Merge:
 
     def check(self, *command: str) -> None:
         """Raises Refused if there is a conflict. Finds the tables that are left out because they are as they were."""
-        if self.branch.obstacle:
-            with must_refuse(self.branch.obstacle):
-                self.main.varve(*command)
         report = preview(self.main, "merge", self.branch.ref_name, *self.flags)
         refused = [row for row in report if row["conflict"]]
         for row in refused:
@@ -119,11 +117,11 @@ def merge_branch(lake: Lake, rng: random.Random) -> None:
         lake.merges[name] = (first, lake.model.head)
     else:
         lake.merges.pop(name, None)
-    lake.refs.pop(name).duck.close()
+    lake.refs.pop(name).close_shells()
     for ref in lake.refs.values():
         ref.has_hidden_changes_on_main = True
         if ref.family is merge.branch.family:
-            ref.obstacle = "past snapshot|which was merged"
+            ref.note_merge_of(merge.branch, is_whole=not merge.flags and not merge.left_out)
 
 
 @step(2)
@@ -137,10 +135,11 @@ def update_branch(lake: Lake, rng: random.Random) -> None:
         return  # It was up to date.
     updated = Ref(lake, "branch", branch.ref_name)
     updated.family, updated.fork, updated.model = branch.family, lake.model.head, lake.model.fork(lake.model.head)
+    updated.base, updated.was_updated = lake.model.now, True
     merge.publish(updated)
     updated.start = updated.model.head - len(merge.own[-1:] if merge.is_squashed else merge.own)
     lake.refs[branch.ref_name] = updated
-    branch.duck.close()
+    branch.close_shells()
 
 
 @step(2)

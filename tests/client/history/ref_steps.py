@@ -35,7 +35,7 @@ def create(lake, kind, source, snapshot):
 
 def drop(lake, name):
     lake.varve(lake.refs[name].kind, "drop", name)
-    lake.refs.pop(name).duck.close()
+    lake.refs.pop(name).close_shells()
 
 
 @step(4)
@@ -60,8 +60,8 @@ def derive_ref(lake, rng):
 def replace_ref(lake, rng):
     ref = lake.refs[pick(rng, lake.refs)]
     lake.varve(ref.kind, "create", ref.ref_name, "--replace")
-    ref.duck.close()
-    ref.start_shell()
+    ref.close_shells()
+    ref.start_shells()
     ref.start_at(lake, lake.model.head)
 
 

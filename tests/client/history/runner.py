@@ -15,8 +15,8 @@ import time
 from collections import Counter
 
 import copies
-from harness import CommandError, Server
-from history import access_steps, admin_steps, checks, maintenance_steps, ref_steps, write_steps  # noqa: F401
+from harness import CommandError, Server, format_1_0
+from history import access_steps, admin_steps, checks, clients, maintenance_steps, ref_steps, write_steps  # noqa: F401
 from history import copy_steps, iceberg_checks, merge_steps, outage_steps, store  # noqa: F401, isort: skip
 from history.alter_steps import transaction_of
 from history.checks import Effort
@@ -30,6 +30,10 @@ NEW_SHELL_SHARE = 0.1  # of the sampled tables, those that a newly attached shel
 
 # Steps that may begin a plan, with the share of plans that they begin.
 SETTINGS = {"encrypt": 0.15, "stop_inlining": 0.2, "start_deletion_vectors": 0.25, "draw_edges": 0.65}
+
+# These names in a plan are no steps. They say how the server and the lake are set up.
+SET_UPS = ("shared_log", "format_1_0")
+FORMAT_1_0_SHARE = 0.5  # of the plans, those whose lake has DuckLake's format 1.0 even if the client knows a newer one
 
 SERVER_FLAGS = ("--write-delete-files",)
 
@@ -132,7 +136,13 @@ def make_plan(seed, length=PLAN_LENGTH, mix=None):
         first = len(chosen) - length
         chosen[first:first] = ["insert_file", "insert_inlined", "create_branch", "create_branch"]
         chosen += ["merge_branch"] * 2
-    return [(name, rng.getrandbits(32)) for name in chosen]
+    plan = [(name, rng.getrandbits(32)) for name in chosen]
+    return [("format_1_0", 0)] * (rng.random() < FORMAT_1_0_SHARE) + plan
+
+
+def draw_client(world, rng):
+    """Leaves `rng` as it is, so that it makes the same choices whether there is one client or two."""
+    world.client = random.Random(hash(rng.getstate()[1])).choice(clients.variables())
 
 
 def check_changed(lake, rng, before):
@@ -159,6 +169,7 @@ def check_sample(world, rng):
             weights |= {table: weights.get(table, 0) + 1 / len(tables) for table in tables}
     drawn = sorted(weights, key=lambda table: rng.expovariate(weights[table]))
     for lake, snapshot, i in drawn[:world.effort.sample]:
+        draw_client(world, rng)
         if rng.random() < NEW_SHELL_SHARE:
             with lake.visit() as shell:
                 checks.check_answers(lake, rng, snapshot, i, shell)
@@ -169,6 +180,7 @@ def check_sample(world, rng):
 
 
 def take_step(world, name, rng, tally):
+    draw_client(world, rng)
     lake = world.lakes[int(rng.random() * len(world.lakes))]
     before = {each: (each.model.head, each.model.now) for each in world.lakes_and_refs()}
     try:
@@ -182,7 +194,8 @@ def take_step(world, name, rng, tally):
     for each in world.lakes_and_refs():
         head, state = before.get(each, (None, State()))
         if each.model.head != head:
-            check_changed(each, rng, state)
+            for _ in world.each_client():
+                check_changed(each, rng, state)
         elif each in (lake, *lake.refs.values()):
             checks.check_snapshots(each)
     check_sample(world, rng)
@@ -221,11 +234,13 @@ def wind_up(lake):
         ref.reattach()
         if ref.kind == "tag":
             checks.check_nothing_later(ref)
-        checks.check_rows(ref, ref.model.retained())
+        for _ in lake.world.each_client():
+            checks.check_rows(ref, ref.model.retained())
         ref.varve("verify", "--files", "--format=csv")
         ref_steps.drop(lake, name)
     lake.reattach()
-    checks.check_rows(lake, lake.model.retained())
+    for _ in lake.world.each_client():
+        checks.check_rows(lake, lake.model.retained())
     lake.varve("verify", "--files", "--format=csv")
     while lake.model.pins:
         name, pin = lake.model.pins.popitem()
@@ -244,21 +259,24 @@ def wind_up(lake):
 
 
 @functools.cache
-def empty_lake():
+def empty_lake(has_format_1_0):
     """A folder with the catalog of a new lake without grace periods. DuckDB takes long to create one."""
     folder = tempfile.TemporaryDirectory(prefix="varve-empty-")
     atexit.register(folder.cleanup)
     with Server("--drain=0s") as server:
-        server.attach().sql("CALL lake.set_option('expire_older_than', '0 seconds'); "
-                            "CALL lake.set_option('delete_older_than', '0 seconds')")
+        creator = clients.oldest()
+        options = format_1_0(creator) if has_format_1_0 else []
+        server.attach("lake", *options, variable=creator).sql(
+            "CALL lake.set_option('expire_older_than', '0 seconds'); "
+            "CALL lake.set_option('delete_older_than', '0 seconds')")
         server.stop()
         shutil.copytree(server.catalog(), folder.name, dirs_exist_ok=True)
     return folder.name
 
 
-def create_lake(server):
+def create_lake(server, has_format_1_0=False):
     """A copy, because a restored checkpoint skips snapshot ids."""
-    shutil.copytree(empty_lake(), server.catalog())
+    shutil.copytree(empty_lake(has_format_1_0), server.catalog())
     server.varve("relocate", f"{server.data_path()}/")
     server.varve("adopt")
 
@@ -273,16 +291,18 @@ def run(plan, tally, environment=None, effort=Effort(), flags=SERVER_FLAGS):
         bucket = stack.enter_context(store.serving()) if any(name == "outage" for name, _ in plan) else None
         server = stack.enter_context(Server(*flags, *[store.FLAG, "--keep-log=0s"] * bool(bucket),
                                             environment=environment))
-        create_lake(server)
+        create_lake(server, any(name == "format_1_0" for name, _ in plan))
         if effort.iceberg:
             iceberg_checks.allow_added_files(server)
         server.set_role("writer")
         world = World(server, effort, bucket)
         stack.enter_context(world.copy_servers)
-        world.add_lake("lake")
+        first = world.add_lake("lake")
+        [(version,)] = first.query_catalog("SELECT value FROM ducklake_metadata WHERE key = 'version'")
+        first.note(f"the lake has format {version}")
         try:
             for name, seed in plan:
-                if name != "shared_log":
+                if name not in SET_UPS:
                     take_step(world, name, random.Random(seed), tally)
             world.copy_servers.close()
             if world.copies:  # until then, their files are spared

@@ -200,5 +200,6 @@ def encrypt(lake, rng):
     """Makes an empty lake what ATTACH with ENCRYPTED would have created, so it can only begin a plan."""
     lake.varve("sql", "-c", "UPDATE ducklake_metadata SET value = 'true' WHERE key = 'encrypted'")
     lake.world.is_encrypted = True
-    allow_encryption(lake.duck)
+    for shell in lake.shells.values():
+        allow_encryption(shell)
     lake.reattach()
