@@ -3,7 +3,7 @@
 import time
 import unittest
 
-from harness import TIMEOUT_SECONDS, CommandError, Server
+from harness import TIMEOUT_SECONDS, CommandError, Server, client_version, format_1_0
 
 CHECKPOINT = "CALL lake.set_option('delete_older_than', '0 seconds'); CHECKPOINT"
 EXPIRING_CHECKPOINT = f"CALL lake.set_option('expire_older_than', '0 seconds'); {CHECKPOINT}"
@@ -152,11 +152,11 @@ class DataLossTest(unittest.TestCase):
             self.assertEqual(duck.sql("SELECT v::VARCHAR FROM t"), duck.sql(f"SELECT ({value})::VARCHAR"))
 
     def test_inlined_varchar_of_another_client(self):
-        execute, duck = self.plain_session()
+        duck = self.server.attach("lake", *format_1_0())
         duck.sql("CALL lake.set_option('data_inlining_row_limit', 0); CREATE TABLE t (i VARCHAR)")
         texts = ["plain", r"\\host\\dir", r"room\101", r"C:\temp"]
         rows = ", ".join(f"({row_id}, 1, NULL, '{text}')" for row_id, text in enumerate(texts))
-        execute(f"""
+        self.server.sql(f"""
             CREATE TABLE ducklake_inlined_data_1_1 (
                 row_id BIGINT, begin_snapshot BIGINT, end_snapshot BIGINT, i VARCHAR);
             INSERT INTO ducklake_inlined_data_tables VALUES (1, 'ducklake_inlined_data_1_1', 1);
@@ -164,8 +164,12 @@ class DataLossTest(unittest.TestCase):
         self.expect_values(texts)
 
     def test_column_named_ctid(self):
-        with self.assertRaisesRegex(CommandError, "system column"):
-            self.server.attach().sql("SET ducklake_max_retry_count = 0; CREATE TABLE t (i INT, ctid INT)")
+        duck, create = self.server.attach(), "SET ducklake_max_retry_count = 0; CREATE TABLE t (i INT, ctid INT)"
+        if client_version() >= (2, 0):  # It does not inline the rows of such a table.
+            self.assertEqual(duck.sql(f"{create}; INSERT INTO t VALUES (1, 2); FROM t"), [(1, 2)])
+            self.assertEqual(len(self.server.files()), 1)
+        else:
+            self.assertRaisesRegex(CommandError, "system column", duck.sql, create)
 
     def test_ddl_during_insert(self):
         (execute, duck), (write, _) = self.plain_session(), self.plain_session()
@@ -180,7 +184,8 @@ class DataLossTest(unittest.TestCase):
         self.assertEqual(duck.sql("FROM postgres_query('pg', 'SELECT count(*) FROM notes')"), [(3,)])
 
     def test_migration_during_insert(self):
-        (execute, duck), writer = self.plain_session(), self.server.attach()
+        writer = self.server.attach("lake", *format_1_0())
+        execute, duck = self.plain_session()
         writer.sql("CREATE TABLE t (i INT); INSERT INTO t VALUES (1)")
         duck.sql("BEGIN; FROM pg.ducklake_metadata")
         writer.sql("INSERT INTO t VALUES (2)")

@@ -3,7 +3,7 @@
 import unittest
 
 import psycopg2
-from harness import Server
+from harness import Server, format_1_0
 from python_tools import run_python
 
 
@@ -54,7 +54,7 @@ class DucklakepyTest(unittest.TestCase):
 
     def test_its_migration_converts_inlined_columns_of_ducklake_0_3(self):
         self.server = self.enterContext(Server())
-        self.server.attach().sql(r"""CREATE TABLE t (id BIGINT, day DATE, note TEXT);
+        self.server.attach("lake", *format_1_0()).sql(r"""CREATE TABLE t (id BIGINT, day DATE, note TEXT);
             INSERT INTO t VALUES (1, '2026-01-02', '\x62 é'), (2, NULL, NULL), (3, NULL, '');
             DELETE FROM t WHERE id = 3""")
         inlined = "ducklake_inlined_data_1_1"

@@ -5,7 +5,7 @@ import re
 import unittest
 
 from by_name.runner import new_database
-from harness import CommandError, Server, varve
+from harness import CommandError, Server, client_version, varve
 from tests.server.effects.fixture import postgres
 
 TABLE = "CREATE TABLE t AS FROM range(100) r(i); DELETE FROM t WHERE i < 5; DELETE FROM t WHERE i < 30;"
@@ -253,10 +253,14 @@ class ExportTest(unittest.TestCase):
         self.overtake_a_delete()
         folder = self.server.data_path()
         away = folder.rename(folder.with_name("away"))
-        first = int(re.search(r"rows twice before snapshot (\d+), because", self.export())[1])
+        messages = self.export()
         away.rename(folder)
-        self.assertEqual(first, 5)
         self.assert_checkpoint_keeps(range(1, 7))
+        if client_version() >= (2, 0):  # Its overtaken delete file has the right numbers, so none need be read.
+            self.assertNotIn("rows twice", messages)
+            return
+        first = int(re.search(r"rows twice before snapshot (\d+), because", messages)[1])
+        self.assertEqual(first, 5)
         self.duck.sql(f"CALL ducklake_expire_snapshots('exported', versions => {list(range(first))});"
                       "CALL exported.set_option('auto_compact', true, table_name => 't')")
         self.assert_checkpoint_keeps([5, 6])
@@ -265,8 +269,9 @@ class ExportTest(unittest.TestCase):
         self.duck.sql("CREATE TABLE t(i INT, xmin INT);"
                       "CALL set_option('data_inlining_row_limit', 5, table_name => 't');"
                       "INSERT INTO t VALUES (1, 1), (2, 2); DELETE FROM t WHERE i = 1")
-        self.assertRaisesRegex(CommandError, 'table "t" has inlined rows with the column "xmin"', self.export)
-        self.duck.sql("CALL ducklake_flush_inlined_data('lake')")
+        if client_version() < (2, 0):  # DuckDB 2.0 does not inline the rows of such a table.
+            self.assertRaisesRegex(CommandError, 'table "t" has inlined rows with the column "xmin"', self.export)
+            self.duck.sql("CALL ducklake_flush_inlined_data('lake')")
         self.export()
         self.duck.sql("INSERT INTO exported.t VALUES (3, 3); UPDATE exported.t SET xmin = 4 WHERE i = 2")
         self.assertEqual(self.duck.sql("FROM exported.t ORDER BY i"), [(2, 4), (3, 3)])

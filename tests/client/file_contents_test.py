@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from harness import CommandError, Server
+from harness import CommandError, Server, client_version
 
 
 class FileContentsTest(unittest.TestCase):
@@ -50,8 +50,12 @@ class FileContentsTest(unittest.TestCase):
     def test_a_row_that_two_racing_deletes_have_deleted_is_found(self):
         self.duck.sql("CREATE TABLE t AS FROM range(20) r(i); BEGIN; DELETE FROM t WHERE i = 3")
         self.server.attach().sql("DELETE FROM t WHERE i < 15")
-        self.duck.sql("COMMIT")
-        self.assertEqual(self.findings(), {"inlined-delete-repeated"})
+        if client_version() >= (2, 0):  # It sees the conflict even without the guard.
+            self.assertRaisesRegex(CommandError, "Transaction conflict", self.duck.sql, "COMMIT")
+            self.assertEqual(self.findings(), set())
+        else:
+            self.duck.sql("COMMIT")
+            self.assertEqual(self.findings(), {"inlined-delete-repeated"})
         self.duck.sql("CALL ducklake_flush_inlined_data('lake')")
         self.assertEqual((self.findings(), self.duck.sql("SELECT min(i % 100) FROM t")), (set(), [(15,)]))
 

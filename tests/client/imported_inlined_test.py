@@ -4,10 +4,12 @@ import contextlib
 import sqlite3
 import unittest
 
-from harness import Server
+from harness import Server, client_version
 
 COLUMNS = "b BOOLEAN, i INTERVAL, s STRUCT(path TEXT, day DATE, bytes BLOB)"
-ROW = r"(true, INTERVAL 1 HOUR - INTERVAL 1 DAY, {path: 'C:\data', day: DATE '2020-01-01', bytes: 'ab'::BLOB})"
+# DuckDB 2.0 inlines no negative interval, because it could not flush it.
+INTERVAL = "INTERVAL 1 HOUR + INTERVAL 1 DAY" if client_version() >= (2, 0) else "INTERVAL 1 HOUR - INTERVAL 1 DAY"
+ROW = rf"(true, {INTERVAL}, {{path: 'C:\data', day: DATE '2020-01-01', bytes: 'ab'::BLOB}})"
 
 
 class ImportedInlinedTest(unittest.TestCase):

@@ -5,7 +5,7 @@ import unittest
 
 import psycopg2
 
-from harness import Server
+from harness import Server, inlined_column
 
 FLUSH = "CALL ducklake_flush_inlined_data('lake', table_name => 't')"
 ROW_BY_ROW = {"VARVE_TEST_LARGE_CHANGE": "1000000"}
@@ -15,7 +15,8 @@ HISTORY = """CALL set_option('data_inlining_row_limit', 5000);
     INSERT INTO t SELECT range, NULL FROM range(2500, 4000); UPDATE t SET s = 'new' WHERE i BETWEEN 2400 AND 2600"""
 LAST = 6
 INLINED = "ducklake_inlined_data_1_1"
-DELETE = f"DELETE FROM {INLINED} WHERE begin_snapshot <= 5"
+ROW_ID, BEGIN_SNAPSHOT = inlined_column("row_id"), inlined_column("begin_snapshot")
+DELETE = f"DELETE FROM {INLINED} WHERE {BEGIN_SNAPSHOT} <= 5"
 
 
 def next_snapshot(last):
@@ -58,7 +59,7 @@ class LargeFlushTest(unittest.TestCase):
                 server.varve("tag", "create", f"at{snapshot}", f"--at={snapshot}")
                 self.assertEqual(answers(server.attach(f"lake@at{snapshot}")), expected)
             server.varve("verify", "--files")
-            return answers(duck), server.sql(f"SELECT row_id FROM {INLINED}")
+            return answers(duck), server.sql(f"SELECT {ROW_ID} FROM {INLINED}")
 
         return self.on_both_paths(scenario)[1]
 
@@ -108,8 +109,8 @@ class LargeFlushTest(unittest.TestCase):
 
     def test_rows_that_were_read_ahead_do_not_outlive_a_change(self):
         self.assertEqual(self.retry_in_sql(lambda _: None), [4000, 0, 4186, 4000, 186])
-        moved = f"UPDATE {INLINED} SET row_id = 9000 WHERE row_id = 1"
-        later = f"INSERT INTO {INLINED} (row_id, begin_snapshot) VALUES (7, {LAST}), (14, {LAST})"
+        moved = f"UPDATE {INLINED} SET {ROW_ID} = 9000 WHERE {ROW_ID} = 1"
+        later = f"INSERT INTO {INLINED} ({ROW_ID}, {BEGIN_SNAPSHOT}) VALUES (7, {LAST}), (14, {LAST})"
         for change in moved, later:
             with self.subTest(change):
                 self.assertEqual(self.retry_in_sql(lambda server: server.sql(change))[0], 4000)

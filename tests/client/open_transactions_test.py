@@ -5,7 +5,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import TIMEOUT_SECONDS, CommandError, Server
+from harness import TIMEOUT_SECONDS, CommandError, Server, client_version
 
 EXPIRE_ALL = "CREATE SCHEMA later; CALL ducklake_expire_snapshots('lake', older_than => now())"
 
@@ -87,8 +87,11 @@ class OpenTransactionsTest(unittest.TestCase):
                  "DELETE FROM t WHERE id < 25; CREATE TABLE u (i INT); INSERT INTO u VALUES (1), (2);"
                  "DELETE FROM u WHERE i = 1; BEGIN; CALL ducklake_flush_inlined_data('lake')")
         self.server.varve("expire", *range(rival.sql("SELECT max(snapshot_id) FROM snapshots()")[0][0]))
-        self.assertRaisesRegex(CommandError, "run the transaction again", duck.sql, "COMMIT")
-        duck.sql("CALL ducklake_flush_inlined_data('lake')")
+        if client_version() >= (2, 0):  # It repeats the whole flush by itself.
+            duck.sql("COMMIT")
+        else:
+            self.assertRaisesRegex(CommandError, "run the transaction again", duck.sql, "COMMIT")
+            duck.sql("CALL ducklake_flush_inlined_data('lake')")
         self.assertEqual(rival.sql("SELECT count(*) FROM t; SELECT count(id), min(id) FROM t; FROM u"),
                          [(15,), (15, 25), (2,)])
 

@@ -5,7 +5,7 @@ import contextlib
 import unittest
 
 import psycopg2
-from harness import CommandError, Server
+from harness import CommandError, Server, inlined_column
 
 CLEAN_UP = """CALL ducklake_expire_snapshots('lake', older_than => now());
     CALL ducklake_cleanup_old_files('lake', cleanup_all => true);
@@ -30,8 +30,9 @@ class OtherWritersTest(unittest.TestCase):
             COMMIT""", lake)
 
     def inline(self, column, value, guard="refuse"):
+        row_id, begin_snapshot = inlined_column("row_id"), inlined_column("begin_snapshot")
         self.commit(f"""SET LOCAL varve.guard = {guard};
-            INSERT INTO ducklake_inlined_data_1_1 (row_id, begin_snapshot, {column})
+            INSERT INTO ducklake_inlined_data_1_1 ({row_id}, {begin_snapshot}, {column})
               SELECT next_row_id, {NEXT}, '{value}' FROM ducklake_table_stats;
             UPDATE ducklake_table_stats SET record_count = record_count + 1, next_row_id = next_row_id + 1""",
                     "inlined_insert:1")

@@ -2,7 +2,7 @@
 
 import unittest
 
-from harness import CommandError, Server
+from harness import CommandError, Server, client_version
 
 FLUSH = "CALL ducklake_flush_inlined_data('lake')"
 MERGE = "CALL ducklake_merge_adjacent_files('lake')"
@@ -115,8 +115,11 @@ class RestoredHistoryTest(unittest.TestCase):
         self.start("--guard=off")
         self.test_flush_of_deletes_from_before_the_drop()
         self.start("--guard=off", environment={"VARVE_TEST_DISABLE_STEP": "backdated-deletes"})
-        with self.assertRaisesRegex(AssertionError, r"^\{1: "):  # the history differs
+        if client_version() >= (2, 0):  # Its flush is right without the correction.
             self.test_flush_of_deletes_from_before_the_drop()
+        else:
+            with self.assertRaisesRegex(AssertionError, r"^\{1: "):  # the history differs
+                self.test_flush_of_deletes_from_before_the_drop()
 
     def test_flush_of_deletes_from_before_a_rewrite(self):
         self.delete("i < 20", "i = 50")

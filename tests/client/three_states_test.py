@@ -7,7 +7,7 @@ from unittest import mock
 
 import psycopg2
 
-from harness import CommandError, Server, varve
+from harness import CommandError, Server, client_version, varve
 from merge_fixture import BASE, COMPACT, EXPIRE, FLUSH, MergeCase, insert
 
 VIEW = "BEGIN; DROP VIEW IF EXISTS v; CREATE VIEW v AS SELECT {} AS n; COMMIT;"
@@ -236,7 +236,11 @@ class ReplacementTest(StatesCase):
             self.diverge("", on_branch, base)
             self.merge("b")
             self.on("m", later)
-            self.assertRaisesRegex(CommandError, "both sides have changed", self.varve, "unmerge", "b")
+            if later == delete + load and client_version() >= (2, 0):  # Its second load has row ids of its own.
+                self.varve("unmerge", "b")
+                self.assertEqual(self.count(), 20)
+            else:
+                self.assertRaisesRegex(CommandError, "both sides have changed", self.varve, "unmerge", "b")
         self.diverge("", delete, empty + load)
         self.merge("b")
         self.on("m", load)
@@ -718,7 +722,8 @@ class NoConflictTest(StatesCase):
             for on_main in "", "CREATE TABLE u (i INT)":
                 self.diverge(on_main, load("9 days", 20) + rewrite, "CREATE TABLE t (v INTERVAL);" + base)
                 before = self.on("m", counts)
-                self.assertNotEqual(self.on("b", counts)[:-1], before)
+                is_changed = rewrite == FLUSH or client_version() < (2, 0)  # 2.0 does not confuse equal values.
+                self.assertEqual(self.on("b", counts)[:-1] != before, is_changed)
                 self.merge("b")
                 self.assertEqual(self.on("m", counts), [*before, ("9 days", 20)])
                 self.varve("unmerge", "b")

@@ -1,8 +1,11 @@
-"""SET NOT NULL on the types whose NULLs DuckDB leaves out of a file's statistics."""
+"""SET NOT NULL on the types whose NULLs DuckDB leaves out of a file's statistics.
+
+DuckDB 1.5 does not look for those NULLs, so the server must. DuckDB 2.0 reads the column and refuses by itself.
+"""
 
 import unittest
 
-from harness import BucketServer, CommandError, Server
+from harness import BucketServer, CommandError, Server, client_version
 
 VALUES = {"INTERVAL": "to_days(i::INTEGER)", "TIMETZ": "'12:00:00+00'::TIMETZ", "VARIANT": "i::VARIANT"}
 SET_NOT_NULL = "ALTER TABLE t ALTER x SET NOT NULL"
@@ -24,8 +27,11 @@ class LakeTest(unittest.TestCase):
         return allowed
 
     def assert_refused(self, statements=SET_NOT_NULL):
-        with self.assertRaisesRegex(CommandError, "has a NULL in data file"):
-            self.duck.sql(statements)
+        is_clients_refusal = client_version() >= (2, 0)
+        reason = "the column has NULL values" if is_clients_refusal else "has a NULL in data file"
+        self.assertRaisesRegex(CommandError, reason, self.duck.sql, statements)
+        if is_clients_refusal and statements.startswith("BEGIN"):
+            self.duck.sql("ROLLBACK")
         self.assertTrue(self.allows_nulls())
 
     def assert_accepted(self, statements=SET_NOT_NULL):
@@ -79,9 +85,12 @@ class UncheckedTest(LakeTest):
     def test_a_guard_that_only_logs(self):
         self.start(server=Server("--guard=log"))
         self.create()
-        self.duck.sql(SET_NOT_NULL)
-        self.assertFalse(self.allows_nulls())
-        self.assertIn("null-in-not-null-column would refuse", self.server.log())
+        if client_version() >= (2, 0):
+            self.assert_refused()
+        else:
+            self.duck.sql(SET_NOT_NULL)
+            self.assertFalse(self.allows_nulls())
+            self.assertIn("null-in-not-null-column would refuse", self.server.log())
 
 
 if __name__ == "__main__":
