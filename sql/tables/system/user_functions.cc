@@ -1,12 +1,16 @@
 // Functions that depend on the user's rights: privilege inquiries, and signals to other sessions.
 
+#include <algorithm>
 #include <string>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "sql/limits/cancellation.h"
 #include "sql/tables/system/databases.h"
 #include "sql/tables/system/function_family.h"
 #include "sql/tables/system/object_names.h"
+#include "sql/values/sql_error.h"
 
 namespace varve::sql {
 namespace {
@@ -43,15 +47,37 @@ absl::Status Inquire(const SystemContext& context, Arguments arguments, ColumnVe
   return absl::OkStatus();
 }
 
+// Returns whether the session has ended within `timeout`.
+absl::StatusOr<bool> AwaitEndOfSession(const SystemContext& context, int32_t pid,
+                                       absl::Duration timeout) {
+  constexpr absl::Duration kPollInterval = absl::Milliseconds(5);
+  const absl::Time deadline = absl::Now() + timeout;
+  while (std::ranges::count(context.sessions(), pid, &SystemSession::pid) > 0) {
+    VARVE_RETURN_IF_ERROR(CheckCancellation());
+    if (absl::Now() >= deadline) return false;
+    absl::SleepFor(kPollInterval);
+  }
+  return true;
+}
+
+// The arguments are a pid and, optionally, how many milliseconds to wait for its session to end.
 template <BackendSignal kSignal>
 absl::Status SignalBackend(const SystemContext& context, Arguments arguments,
                            ColumnVector* result) {
-  bool was_sent = false;
-  if (context.signal != nullptr) {
-    VARVE_ASSIGN_OR_RETURN(
-        was_sent, context.signal(static_cast<int32_t>(arguments[0].int64_value()), kSignal));
+  const auto pid = static_cast<int32_t>(arguments[0].int64_value());
+  const int64_t timeout = arguments.size() > 1 ? arguments[1].int64_value() : 0;
+  if (timeout < 0) {
+    return MakeError(sqlstate::kNumericValueOutOfRange, "\"timeout\" must not be negative");
   }
-  result->AppendBool(was_sent);
+  bool has_succeeded = false;
+  if (context.signal != nullptr) {
+    VARVE_ASSIGN_OR_RETURN(has_succeeded, context.signal(pid, kSignal));
+  }
+  if (has_succeeded && timeout > 0) {
+    VARVE_ASSIGN_OR_RETURN(has_succeeded,
+                           AwaitEndOfSession(context, pid, absl::Milliseconds(timeout)));
+  }
+  result->AppendBool(has_succeeded);
   return absl::OkStatus();
 }
 
@@ -79,8 +105,8 @@ std::span<const FunctionFamily> UserFunctions() {
        kBoolOid, Inquire<InquiryKind::kRole>},
       {"pg_cancel_backend", "2171 int4", kBoolOid, SignalBackend<BackendSignal::kCancel>,
        Volatility::kVolatile},
-      {"pg_terminate_backend", "0 int4", kBoolOid, SignalBackend<BackendSignal::kTerminate>,
-       Volatility::kVolatile},
+      {"pg_terminate_backend", "0 int4, 2096 int4 int8", kBoolOid,
+       SignalBackend<BackendSignal::kTerminate>, Volatility::kVolatile},
   };
   return kFunctions;
 }

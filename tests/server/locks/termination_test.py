@@ -63,6 +63,18 @@ class TerminationTest(ServerTest):
             with self.terminated(simple(ENDLESS), once_active=False):
                 self.assertEqual(self.sql("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'"), [(0,)])
 
+    def test_with_a_timeout_it_returns_when_the_session_is_gone(self):
+        for _ in range(20):
+            client = Client(self.varve, dbname=self.database)
+            with contextlib.closing(client.connection):
+                client("SELECT pg_advisory_lock(1)")
+                client.send(ENDLESS)
+                self.assertEqual(self.sql(f"SELECT pg_terminate_backend({client.pid}, 100000)"), [(True,)])
+                self.assertEqual(self.sql(f"SELECT pid FROM pg_stat_activity WHERE pid = {client.pid} "
+                                          "UNION ALL SELECT pid FROM pg_locks WHERE locktype = 'advisory'"), [])
+        self.assertEqual(self.sql(f"SELECT pg_terminate_backend({client.pid}, 100000)"), [(False,)])
+        self.assertEqual(self.sql(f"SELECT pg_terminate_backend({client.pid}, -1)"), "22003")
+
     def test_a_client_that_does_not_read_ends(self):
         self.sql("CREATE TABLE large AS SELECT repeat('x', 1000) AS s FROM generate_series(1, 30000)")
         for query in ("SELECT * FROM large", "COPY large TO STDOUT"):
