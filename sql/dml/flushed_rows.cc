@@ -18,6 +18,72 @@
 namespace varve::sql {
 namespace {
 
+// Returns n if the condition is `column <= n`.
+std::optional<SnapshotId> UpperBoundIn(const PgQuery__Node& condition, std::string_view column) {
+  if (condition.node_case != PG_QUERY__NODE__NODE_A_EXPR) return std::nullopt;
+  const PgQuery__AExpr& test = *condition.a_expr;
+  Constant bound;
+  if (test.kind != PG_QUERY__A__EXPR__KIND__AEXPR_OP || OperatorOf(test) != "<=" ||
+      !IsBareColumn(test.lexpr, column) || !ReadConstant(*test.rexpr, {}, &bound) ||
+      bound.kind != Constant::Kind::kInteger || bound.integer < 0) {
+    return std::nullopt;
+  }
+  return static_cast<SnapshotId>(bound.integer);
+}
+
+// Returns the operands if the condition joins exactly two by `junction`, and otherwise none.
+std::span<PgQuery__Node* const> PairIn(const PgQuery__Node& condition,
+                                       PgQuery__BoolExprType junction) {
+  if (condition.node_case != PG_QUERY__NODE__NODE_BOOL_EXPR ||
+      condition.bool_expr->boolop != junction || condition.bool_expr->n_args != 2) {
+    return {};
+  }
+  return ListOf(condition.bool_expr->n_args, condition.bool_expr->args);
+}
+
+// Returns n if the condition is `column IS NULL OR column <= n`.
+std::optional<SnapshotId> UpperBoundOrNullIn(const PgQuery__Node& condition,
+                                             std::string_view column) {
+  const auto either = PairIn(condition, PG_QUERY__BOOL_EXPR_TYPE__OR_EXPR);
+  if (either.empty() || either[0]->node_case != PG_QUERY__NODE__NODE_NULL_TEST ||
+      either[0]->null_test->nulltesttype != PG_QUERY__NULL_TEST_TYPE__IS_NULL ||
+      !IsBareColumn(either[0]->null_test->arg, column)) {
+    return std::nullopt;
+  }
+  return UpperBoundIn(*either[1], column);
+}
+
+// `stored`: a column of the table's relation.
+Term SnapshotTerm(const LakeTable& table, size_t stored, Comparison op, SnapshotId snapshot) {
+  const auto column = std::ranges::find(
+      table.columns(), table.relation()->columns.column(stored).name, &ResultColumn::name);
+  assert(column != table.columns().end());
+  Term term = {.column = static_cast<size_t>(column - table.columns().begin()),
+               .op = op,
+               .constants = Row(1)};
+  term.constants.Set(0, Datum::Int64(static_cast<int64_t>(snapshot)));
+  return term;
+}
+
+// As the statement would find them, with the session's rights and without expired rows. With
+// `ends_after`, only those count that were deleted after that snapshot.
+absl::StatusOr<uint64_t> CountFlushedRows(const LakeTable& table, SnapshotId up_to,
+                                          std::optional<SnapshotId> ends_after = std::nullopt) {
+  const RelationSchema& relation = *table.relation();
+  TableScan scan = {
+      .terms = {SnapshotTerm(table, *relation.begin_column, Comparison::kLessOrEqual, up_to)}};
+  if (ends_after.has_value()) {
+    scan.terms.push_back(
+        SnapshotTerm(table, *relation.end_column, Comparison::kGreater, *ends_after));
+  }
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<BatchReader> rows, table.Scan(scan));
+  uint64_t count = 0;
+  for (ColumnBatch batch;; count += batch.num_rows()) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_rows, rows->Next(&batch));
+    if (!has_rows) return count;
+  }
+}
+
 // The last flushed snapshot. nullopt: the statement has another form, or must see each row.
 absl::StatusOr<std::optional<SnapshotId>> BoundOfFlush(const PgQuery__DeleteStmt& deletion,
                                                        const LakeTable& table) {
@@ -26,41 +92,22 @@ absl::StatusOr<std::optional<SnapshotId>> BoundOfFlush(const PgQuery__DeleteStmt
   const PgQuery__Node* const where = deletion.where_clause;
   if (!IsInlinedRowsRelation(*relation) || deletion.n_using_clause > 0 ||
       deletion.n_returning_list > 0 || deletion.with_clause != nullptr || where == nullptr ||
-      where->node_case != PG_QUERY__NODE__NODE_A_EXPR ||
       lake.rows.base().relations().FindById(relation->id) != relation) {
     return std::nullopt;
   }
-  const PgQuery__AExpr& test = *where->a_expr;
-  Constant bound;
-  if (test.kind != PG_QUERY__A__EXPR__KIND__AEXPR_OP || OperatorOf(test) != "<=" ||
-      !IsBareColumn(test.lexpr, relation->columns.column(*relation->begin_column).name) ||
-      !ReadConstant(*test.rexpr, {}, &bound) || bound.kind != Constant::Kind::kInteger ||
-      bound.integer < 0) {
-    return std::nullopt;
-  }
+  const auto both = PairIn(*where, PG_QUERY__BOOL_EXPR_TYPE__AND_EXPR);
+  const std::optional<SnapshotId> up_to = UpperBoundIn(
+      both.empty() ? *where : *both[0], relation->columns.column(*relation->begin_column).name);
+  if (!up_to.has_value()) return std::nullopt;
   // SERIALIZABLE and users' unique indexes need the rows.
   VARVE_ASSIGN_OR_RETURN(const UniqueKeys keys, UniqueKeys::Of(&lake.rows, relation));
   if (lake.reads != nullptr || !keys.indexes().empty()) return std::nullopt;
-  return static_cast<SnapshotId>(bound.integer);
-}
-
-// As the statement would find them, with the session's rights and without expired rows.
-absl::StatusOr<uint64_t> CountFlushedRows(const LakeTable& table, SnapshotId up_to) {
-  const RelationSchema& relation = *table.relation();
-  const auto begin = std::ranges::find(
-      table.columns(), relation.columns.column(*relation.begin_column).name, &ResultColumn::name);
-  assert(begin != table.columns().end());
-  Term term = {.column = static_cast<size_t>(begin - table.columns().begin()),
-               .op = Comparison::kLessOrEqual,
-               .constants = Row(1)};
-  term.constants.Set(0, Datum::Int64(static_cast<int64_t>(up_to)));
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<BatchReader> rows,
-                         table.Scan({.terms = {std::move(term)}}));
-  uint64_t count = 0;
-  for (ColumnBatch batch;; count += batch.num_rows()) {
-    VARVE_ASSIGN_OR_RETURN(const bool has_rows, rows->Next(&batch));
-    if (!has_rows) return count;
-  }
+  if (both.empty()) return up_to;
+  const std::optional<SnapshotId> last_end =
+      UpperBoundOrNullIn(*both[1], relation->columns.column(*relation->end_column).name);
+  if (!last_end.has_value()) return std::nullopt;
+  VARVE_ASSIGN_OR_RETURN(const uint64_t spared, CountFlushedRows(table, *up_to, last_end));
+  return spared == 0 ? up_to : std::nullopt;
 }
 
 // Null: the transaction has not changed the table.

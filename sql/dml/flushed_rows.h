@@ -2,6 +2,9 @@
 //
 //   DELETE FROM ducklake_inlined_data_3_1 WHERE begin_snapshot <= 8
 //
+// DuckDB 2.0 adds `AND (end_snapshot IS NULL OR end_snapshot <= 8)`, which means the same unless a
+// later commit has deleted one of the rows. In that case the statement runs row by row.
+//
 // It follows the insert of the new snapshot in the same message, so other writers wait for it.
 // Its rows are therefore read ahead, before that insert. In its first try DuckDB has already
 // deleted them by ctid; then only the commit needs them.

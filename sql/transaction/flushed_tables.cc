@@ -128,15 +128,17 @@ RelationRef FlushedTableAskedFor(const LakeTransactionRef& lake, const SyntaxTre
   const PgQuery__RawStmt& statement = *query.statements().back();
   if (query.TextOf(statement).find("ducklake_inlined_") == std::string_view::npos) return nullptr;
   const std::vector<const PgQuery__RangeVar*> tables = TableNamesIn(*statement.stmt);
-  for (const std::string_view read : {"pg_class", "pg_attribute", "pg_constraint"}) {
-    if (std::ranges::none_of(tables, [&](const auto* table) { return table->relname == read; })) {
-      return nullptr;
-    }
-  }
+  const auto reads = [&](std::string_view name) {
+    return std::ranges::any_of(tables, [&](const auto* table) { return table->relname == name; });
+  };
+  const bool asks_for_columns =
+      reads("pg_class") && reads("pg_attribute") && reads("pg_constraint");
   RelationRef flushed;
   AnyMessage<PgQuery__String>(
       statement.base, pg_query__string__descriptor, [&](const PgQuery__String& text) {
-        flushed = FindFlushedRelation(*lake, TextOf(text.sval)).value_or(nullptr);
+        if (asks_for_columns) {
+          flushed = FindFlushedRelation(*lake, TextOf(text.sval)).value_or(nullptr);
+        }
         if (flushed == nullptr) {
           flushed = FindWithheldDeletes(*lake, TextOf(text.sval)).value_or(nullptr);
         }

@@ -33,8 +33,9 @@ absl::StatusOr<TableRef> FindFlushedTable(const LakeTransactionRef& lake, const 
 absl::StatusOr<TableRef> FindProbedDeletes(const LakeTransactionRef& lake, const SyntaxTree& query,
                                            std::string_view name);
 
-// The one of either kind that a query for columns and keys names in a constant, as DuckDB's does.
-// Null: the text is another query.
+// Returns the table that a query of pg_catalog names in a constant, if it is to be listed for that
+// query alone: a table of inlined deletes that the user may not read, or a flushed table whose
+// columns and keys the query asks for. Returns null for any other query.
 RelationRef FlushedTableAskedFor(const LakeTransactionRef& lake, const SyntaxTree& query);
 
 }  // namespace varve::sql

@@ -339,8 +339,13 @@ absl::StatusOr<LakeTable::Plan> LakeTable::PlanScan(const TableScan& scan) const
     terms.push_back(std::move(mine));
   }
   VARVE_RETURN_IF_ERROR(AwaitDeletesInDoubt(*transaction_, *relation_, terms));
-  if (relation_->id == kDataFile)
-    VARVE_RETURN_IF_ERROR(CheckDeletesAreListable(transaction_->rows.base(), terms));
+  if (relation_->id == kDataFile) {
+    const FileScan files = {.columns = *plan.options.columns,
+                            .terms = terms,
+                            .is_of_duckdb = transaction_->is_duckdb && !plan.options.with_handles};
+    VARVE_ASSIGN_OR_RETURN(plan.refusal,
+                           CheckDeletesAreListable(transaction_->rows.base(), *relation_, files));
+  }
   plan.options.predicate = Predicate(std::move(terms));
   if (at_.has_value()) {
     plan.options.rows = ScanRows::kVisible;
@@ -431,7 +436,13 @@ absl::StatusOr<std::unique_ptr<BatchReader>> LakeTable::Scan(const TableScan& sc
   }
   Plan plan;
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<RowScan> rows, OpenScan(scan, &plan));
-  return ReaderOf(scan, std::move(rows), plan.test_visible_at);
+  if (!plan.refusal.has_value()) return ReaderOf(scan, std::move(rows), plan.test_visible_at);
+  ColumnBatch batch(TypesOf(scan));
+  for (size_t i = 0; i < scan.columns.size(); ++i) {
+    batch.mutable_column(i).Append((*plan.refusal)[stored_columns_[scan.columns[i]]]);
+  }
+  batch.SetNumRows(1);
+  return ReadBatch(std::move(batch));
 }
 
 absl::StatusOr<std::vector<std::unique_ptr<BatchReader>>> LakeTable::ScanInParts(
@@ -444,7 +455,7 @@ absl::StatusOr<std::vector<std::unique_ptr<BatchReader>>> LakeTable::ScanInParts
     return Table::ScanInParts(scan, most);
   }
   VARVE_ASSIGN_OR_RETURN(Plan plan, PlanScan(scan));
-  if (plan.order.has_value()) {
+  if (plan.order.has_value() || plan.refusal.has_value()) {
     return Table::ScanInParts(scan, most);
   }
   absl::StatusOr<std::vector<std::unique_ptr<RowScan>>> parts =

@@ -53,10 +53,12 @@ struct LakeTransaction {
   RowLocks row_locks{lake->catalog.get(), lake->schema, &rows};
   std::function<void(std::string_view message)> warn;  // sends the client a warning; may be null
   bool is_read_only;
+  bool is_duckdb = false;
   CommitTurn::Token turn;  // once it writes a snapshot, or from its beginning
   TakeCommitTurn take_turn;
   int64_t start_time = 0;        // what now() says, in microseconds
   bool is_dropped = false;       // DROP SCHEMA: the lake goes when the transaction commits
+  bool was_dropped = false;      // The schema public had been dropped when the transaction began.
   bool flushes_inlined = false;  // its snapshot says so
   absl::flat_hash_map<RelationId, ShownVersions> shown;
 
@@ -136,6 +138,7 @@ class LakeTable : public WritableTable {
     // Rows must still be tested for being visible at this snapshot: it is not retained itself.
     std::optional<SnapshotId> test_visible_at;
     std::optional<AgeOrder> order;  // that the rows are to be put in
+    std::optional<Row> refusal;     // If set, it replaces the rows (listable_deletes.h).
   };
   bool IsShort() const;
   absl::StatusOr<Plan> PlanScan(const TableScan& scan) const;

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/time/clock.h"
 #include "base/status.h"
@@ -22,13 +24,43 @@
 namespace varve::sql {
 namespace {
 
-std::optional<int64_t> FileConstant(std::span<const Term> terms, std::string_view column,
-                                    Comparison op) {
-  const std::optional<size_t> place = BuiltinRelationById(kDataFile)->columns.Find(column);
-  const auto term = std::ranges::find_if(terms, [&](const Term& one) {
-    return one.column == place && one.op == op && !one.constants[0].is_null();
-  });
-  return term == terms.end() ? std::nullopt : std::optional(term->constants[0].int64_value());
+// A closed range of integers. A side on which nothing limits it is nullopt.
+struct IntegerBounds {
+  std::optional<int64_t> least;
+  std::optional<int64_t> greatest;
+
+  void RaiseTo(int64_t value) { least = std::max(least.value_or(value), value); }
+  void LowerTo(int64_t value) { greatest = std::min(greatest.value_or(value), value); }
+  bool IsFiniteAndNotEmpty() const { return least && greatest && *least <= *greatest; }
+};
+
+// Returns the values of an integer column that the terms allow, however they are spelled.
+IntegerBounds BoundsOfColumn(std::span<const Term> terms, size_t column) {
+  IntegerBounds bounds;
+  for (const Term& term : terms) {
+    if (term.column != column) continue;
+    std::vector<int64_t> values;
+    for (const Datum& constant : term.constants.values()) {
+      if (!constant.is_null()) values.push_back(constant.int64_value());
+    }
+    if (values.empty()) continue;
+    const auto [least, greatest] = std::ranges::minmax(values);
+    switch (term.op) {
+      case Comparison::kEqual:
+      case Comparison::kIn:
+        bounds.RaiseTo(least);
+        bounds.LowerTo(greatest);
+        break;
+      case Comparison::kGreaterOrEqual: bounds.RaiseTo(least); break;
+      case Comparison::kGreater: bounds.RaiseTo(least == INT64_MAX ? least : least + 1); break;
+      case Comparison::kLessOrEqual: bounds.LowerTo(least); break;
+      case Comparison::kLess: bounds.LowerTo(least == INT64_MIN ? least : least - 1); break;
+      case Comparison::kNotEqual:
+      case Comparison::kIsNull:
+      case Comparison::kIsNotNull: break;
+    }
+  }
+  return bounds;
 }
 
 absl::StatusOr<bool> DeletesFrom(const ReadView& view, int64_t table, int64_t snapshot) {
@@ -86,8 +118,8 @@ absl::StatusOr<std::set<SnapshotId>> FindDrops(const CommitView& lake, int64_t t
   return ends;
 }
 
-absl::Status CheckDropsAreListable(const ReadView& view, int64_t table, int64_t first,
-                                   int64_t last) {
+absl::Status CheckDropsAreListable(const ReadView& view, int64_t table, int64_t first, int64_t last,
+                                   SnapshotId* culprit) {
   const RelationRef inlined = view.relations().FindByName(InlinedDeleteName(table));
   if (inlined == nullptr || !IsInlinedDeletesRelation(*inlined)) return absl::OkStatus();
   const CommitView lake(view.state());
@@ -99,6 +131,7 @@ absl::Status CheckDropsAreListable(const ReadView& view, int64_t table, int64_t 
                            lake.AnyRow(CommitView::Side::kBefore, inlined->id, {file.Key(1)},
                                        VersionSet::kLive, [](const VisitedRow&) { return true; }));
     if (!has_inlined_deletes) return absl::OkStatus();
+    *culprit = file.end();
     return MakeError(sqlstate::kObjectNotInPrerequisiteState,
                      StrCat("snapshot ", file.end(),
                             " has dropped the table, whose inlined deletes make DuckDB list that "
@@ -109,7 +142,7 @@ absl::Status CheckDropsAreListable(const ReadView& view, int64_t table, int64_t 
 }
 
 absl::Status CheckRestoresAreListable(const ReadView& view, int64_t table, int64_t first,
-                                      int64_t last) {
+                                      int64_t last, SnapshotId* culprit) {
   const Term from_first{.column = 0,
                         .op = Comparison::kGreaterOrEqual,
                         .constants = Row(std::array{Datum::Int64(first)})};
@@ -127,6 +160,7 @@ absl::Status CheckRestoresAreListable(const ReadView& view, int64_t table, int64
   const auto check = [&](const VisitedRow& file) -> absl::Status {
     const SnapshotId restore = restores.contains(file.begin()) ? file.begin() : file.end();
     if (!restores.contains(restore)) return absl::OkStatus();
+    *culprit = restore;
     return MakeError(sqlstate::kObjectNotInPrerequisiteState,
                      StrCat("snapshot ", restore,
                             " has restored the table by metadata alone, which DuckDB would list "
@@ -139,14 +173,48 @@ absl::Status CheckRestoresAreListable(const ReadView& view, int64_t table, int64
 
 }  // namespace
 
-absl::Status CheckDeletesAreListable(const ReadView& view, std::span<const Term> terms) {
-  const std::optional<int64_t> table = FileConstant(terms, "table_id", Comparison::kEqual);
-  const auto first = FileConstant(terms, "end_snapshot", Comparison::kGreaterOrEqual);
-  const auto last = FileConstant(terms, "end_snapshot", Comparison::kLessOrEqual);
-  if (!table.has_value() || !first.has_value() || !last.has_value()) return absl::OkStatus();
-  VARVE_RETURN_IF_ERROR(CheckNoneHaveExpired(view, *table, *first));
-  VARVE_RETURN_IF_ERROR(CheckRestoresAreListable(view, *table, *first, *last));
-  return CheckDropsAreListable(view, *table, *first, *last);
+absl::StatusOr<std::optional<Row>> CheckDeletesAreListable(const ReadView& view,
+                                                           const RelationSchema& files,
+                                                           const FileScan& scan) {
+  assert(files.id == kDataFile);
+  const auto place = [&](std::string_view name) { return *files.columns.Find(name); };
+  const auto reads = [&](std::string_view name) {
+    return std::ranges::count(scan.columns, files.columns.Find(name)) > 0;
+  };
+  // No client has a use for file_order, so a scan that reads it is one of whole rows.
+  if (!reads("path") || !reads("row_id_start") || reads("file_order")) return std::nullopt;
+  const IntegerBounds ends = BoundsOfColumn(scan.terms, place("end_snapshot"));
+  const IntegerBounds tables = BoundsOfColumn(scan.terms, place("table_id"));
+  if (!ends.IsFiniteAndNotEmpty() || !tables.least.has_value() || tables.least != tables.greatest) {
+    return std::nullopt;
+  }
+  const int64_t table = *tables.least;
+  auto culprit = static_cast<SnapshotId>(*ends.least);
+  absl::Status status = CheckNoneHaveExpired(view, table, *ends.least);
+  if (status.ok()) {
+    status = CheckRestoresAreListable(view, table, *ends.least, *ends.greatest, &culprit);
+  }
+  if (status.ok()) {
+    status = CheckDropsAreListable(view, table, *ends.least, *ends.greatest, &culprit);
+  }
+  if (status.ok()) return std::nullopt;
+  const SqlError error = SqlErrorOf(status);
+  if (!scan.is_of_duckdb || !reads("file_format") ||
+      error.state != sqlstate::kObjectNotInPrerequisiteState) {
+    return status;
+  }
+  Row refusal(files.columns.num_columns());
+  for (const char* name : {"begin_snapshot", "record_count", "file_size_bytes", "row_id_start"}) {
+    refusal.Set(place(name), Datum::Int64(0));
+  }
+  refusal.Set(place("data_file_id"), Datum::Int64(INT64_MAX));
+  refusal.Set(place("table_id"), Datum::Int64(table));
+  refusal.Set(place("end_snapshot"), Datum::Int64(static_cast<int64_t>(culprit)));
+  refusal.Set(place("path"), Datum::Bytes(error.message));
+  refusal.Set(place("path_is_relative"), Datum::Bool(false));
+  const std::string format = StrCat("none, because ", error.message);
+  refusal.Set(place("file_format"), Datum::Bytes(format));
+  return refusal;
 }
 
 }  // namespace varve::sql

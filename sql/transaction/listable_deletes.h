@@ -11,17 +11,34 @@
 // Thread-safety: a free function.
 #pragma once
 
+#include <optional>
 #include <span>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "catalog/read_view.h"
 #include "relations/predicate.h"
 
 namespace varve::sql {
 
-// `terms`: of a scan of ducklake_data_file, by its stored columns. Only the question of
-// table_changes is judged: which files of one table have ended from one snapshot to another.
-// Errors: 55000.
-absl::Status CheckDeletesAreListable(const ReadView& view, std::span<const Term> terms);
+// A scan of ducklake_data_file, in terms of its stored columns.
+struct FileScan {
+  std::span<const size_t> columns;
+  std::span<const Term> terms;
+  bool is_of_duckdb = false;
+};
+
+// Judges a scan by the columns that it reads and by the rows that its terms allow. It lists deleted
+// rows if it asks where the rows of one table's files are and which ids they have, for the files
+// that ended in a given snapshot or range of snapshots. Any other scan passes, such as one that
+// counts those files or shows all their columns. For a scan that passes, the result is nullopt.
+//
+// A refusal is the error 55000, except for a DuckDB that reads file_format, as 2.0 does. An error
+// aborts DuckDB's metadata transaction, and its other threads usually report that instead of the
+// cause. But it fails cleanly on a file whose format it does not know, and prints that format. So
+// the result is then a row of `files` whose format states the reason, and the scan must return
+// only that row.
+absl::StatusOr<std::optional<Row>> CheckDeletesAreListable(const ReadView& view,
+                                                           const RelationSchema& files,
+                                                           const FileScan& scan);
 
 }  // namespace varve::sql
