@@ -13,6 +13,7 @@
 #include "lake/statistics/column_history.h"
 #include "maintenance/earlier_deletes.h"
 #include "maintenance/fold.h"
+#include "maintenance/job_holds.h"
 
 namespace varve {
 namespace {
@@ -73,8 +74,7 @@ bool FoldJob::MayCommit() const {
 // false: it is too late, or another commit came first. Rows that this has deleted are carried
 // over.
 absl::StatusOr<bool> FoldJob::TryCommit() {
-  CommitTurn::Token turn =
-      catalog_.listener<CommitTurn>().Take(CommitTurn::kLongestTurn, is_cancelled_);
+  CommitTurn::Token turn = TakeTurnForJob(catalog_, is_cancelled_);
   if (turn == nullptr) return absl::AbortedError("the fold was canceled");
   RowTransaction rows(&catalog_, RowTransaction::Base::kWritten);
   VARVE_ASSIGN_OR_RETURN(FoldInputs inputs, Reread(rows.base()));

@@ -15,6 +15,7 @@
 #include "lake/fold_snapshot.h"
 #include "lake/guard/guard_mode.h"
 #include "lake/statistics/statistics_owner.h"
+#include "maintenance/job_holds.h"
 
 namespace varve {
 namespace {
@@ -38,8 +39,7 @@ absl::StatusOr<std::vector<StatisticsCorrection>> FindChanges(Catalog* catalog,
 // The pipeline widens the bounds again for the rows that have come since they were computed.
 absl::Status CommitChanges(Catalog* catalog, const std::vector<StatisticsCorrection>& changes,
                            const NarrowingRequest& request) {
-  const CommitTurn::Token turn =
-      catalog->listener<CommitTurn>().Take(CommitTurn::kLongestTurn, request.is_cancelled);
+  const CommitTurn::Token turn = TakeTurnForJob(*catalog, request.is_cancelled);
   if (turn == nullptr) return absl::CancelledError("maintenance was canceled");
   RowTransaction rows(catalog, RowTransaction::Base::kWritten);
   for (const StatisticsCorrection& change : changes) {

@@ -17,7 +17,8 @@ namespace {
 absl::Status CheckOperationMayWrite(const SessionState& state, std::string_view name,
                                     bool is_wrapped) {
   // ROLLBACK would not undo it. But postgres_query always opens a block, so its form is accepted.
-  if (state.is_block && (!is_wrapped || state.transaction->has_changes())) {
+  if (state.locks->holds_jobs() ||
+      (state.is_block && (!is_wrapped || state.transaction->has_changes()))) {
     return MakeError(sqlstate::kActiveSqlTransaction,
                      StrCat("varve.", name, " cannot run inside a transaction block"),
                      "It makes a commit of its own.");

@@ -160,9 +160,11 @@ absl::Status SessionState::Commit() {
                   [](const auto& entry) { return entry.second->lake->turn->IsWanted(); });
   LakeRef expired;
   LakeRef dropped;
+  LakeTransactionRef redefined_public;
   for (const auto& [schema, lake] : transaction->lakes()) {
     if (lake->protected_rows.leaves_expired_rows()) expired = lake->lake;
     if (!lake->rows.range_ends().empty()) dropped = lake->lake;
+    if (schema == kPublicSchema && lake->is_dropped != lake->was_dropped) redefined_public = lake;
   }
   const absl::Status status = receipt.NoteOutcome(CommitToLakes());
   if (!status.ok()) {
@@ -170,6 +172,10 @@ absl::Status SessionState::Commit() {
     is_failed = true;  // the client has not given up, and may retry
     Rollback();
     return status;
+  }
+  if (redefined_public != nullptr) {
+    *redefined_public->lake->is_dropped = redefined_public->is_dropped;
+    redefined_public.reset();
   }
   for (auto& [name, cursor] : cursors) cursor.MarkCommitted();
   written = transaction->TakeWritten();
@@ -225,6 +231,7 @@ void SessionState::Fail(const absl::Status& error) {
   if (transaction == nullptr) return;
   is_failed = true;
   if (savepoints.empty()) {
+    transaction->RemoveCreatedSchemas();
     locks->EndTransaction();
   } else {
     locks->owner().RollbackTo(savepoints.back().locks);

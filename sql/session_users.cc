@@ -227,7 +227,7 @@ absl::Status SessionState::EndGrantsOfDroppedSchemas(const PgQuery__Node& statem
     for (const User* own : WithGroups(users, caller->second)) users.erase(std::string(own->name));
   }
   for (const auto& [schema, lake] : transaction->lakes()) {
-    if (!lake->is_dropped) continue;
+    if (!lake->is_dropped || lake->was_dropped) continue;
     for (UserEdit& edit : DroppedSchemaEdits(users, context.database, schema)) {
       transaction->AddUserEdit(std::move(edit));
     }

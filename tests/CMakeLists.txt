@@ -171,6 +171,8 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
       COMMAND /usr/bin/python3 -B -m unittest tests.server.locks.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(tests/server/locks/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)
   endforeach()
+  varve_client_test(tests/server/locks/lake_clients_test -m unittest tests.server.locks.lake_clients_test)
+  varve_client_test(tests/server/effects/client_questions_test -m unittest tests.server.effects.client_questions_test)
   add_test(NAME tests/server/bulk_changes_test
     COMMAND /usr/bin/python3 -B -m unittest tests.server.bulk_changes_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(tests/server/bulk_changes_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)

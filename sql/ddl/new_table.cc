@@ -13,6 +13,7 @@
 #include "sql/query/expression.h"
 #include "sql/settings/no_effect.h"
 #include "sql/syntax/nodes.h"
+#include "sql/table_locks.h"
 #include "sql/transaction/dump_session.h"
 #include "sql/transaction/visible_order.h"
 #include "sql/values/sql_error.h"
@@ -267,6 +268,7 @@ absl::StatusOr<std::shared_ptr<WritableTable>> MakeTable(const PgQuery__RangeVar
     return nullptr;
   }
   VARVE_RETURN_IF_ERROR(CheckWritable(*lake));
+  VARVE_RETURN_IF_ERROR(LockNewLakeTable(*lake, table.name, context.transaction->options().locks));
   if (context.names.is_dump_session()) {
     VARVE_RETURN_IF_ERROR(DropInlinedTablesOfOldLake(lake.get(), table.name));
   }

@@ -274,6 +274,13 @@ class Inserter {
   }
 
   absl::Status Add(Row row) {
+    if (insert_.on_conflict_clause != nullptr) {
+      if (const auto* const stored = dynamic_cast<const LakeTable*>(table_.get())) {
+        VARVE_ASSIGN_OR_RETURN(const Row values, stored->Store(row.values()));
+        VARVE_RETURN_IF_ERROR(stored->transaction()->row_locks.AwaitSnapshotOutcome(
+            stored->relation(), values.values()));
+      }
+    }
     const absl::Status status = table_->Insert(row.values());
     if (!status.ok() && insert_.on_conflict_clause != nullptr &&
         SqlErrorOf(status).state == sqlstate::kUniqueViolation) {

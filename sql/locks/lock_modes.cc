@@ -28,6 +28,7 @@ constexpr auto kLockModeFacts = std::to_array<LockModeFacts>({
     {"AccessExclusiveLock", ModesFrom(lock_mode::kAccessShare) | lock_mode::kRead},
     {"AccessShareLock", lock_mode::kAccessExclusive},
     {"AccessExclusiveLock", ModesFrom(lock_mode::kAccessShare)},
+    {"ShareLock", lock_mode::kKeyWrite | lock_mode::kKeyClaim},
     {"ShareLock", lock_mode::kKeyWrite},
 });
 

@@ -28,6 +28,9 @@ inline constexpr LockModes kRead = 1 << 8;
 inline constexpr LockModes kDefinition = 1 << 9;
 // On a row: its key was inserted, updated or deleted, so others cannot yet tell whether it is free.
 inline constexpr LockModes kKeyWrite = 1 << 10;
+// On a row: its key was inserted by one of several transactions that race for it. These do not wait
+// for each other, but kKeyWrite waits for all of them.
+inline constexpr LockModes kKeyClaim = 1 << 11;
 
 inline constexpr LockModes kForKeyShare = kAccessShare;
 inline constexpr LockModes kForShare = kRowShare;

@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit_log.h"
 #include "catalog/row_changes.h"
 #include "relations/handle.h"
 #include "sql/values/sql_error.h"
@@ -212,8 +213,14 @@ absl::Status RowLocks::Insert(const RelationRef& relation, std::span<const Datum
   is_conflict_invisible_ = false;
   handle_.clear();
   // Snapshot ids are ordered by the commit turn, which a stalled client loses.
-  if (!HasPrimaryKey(*relation) || relation->id == kSnapshot || relation->id == kSnapshotChanges ||
-      !IsShared(*relation) || !AppendHandleOfRow(*relation, row, &handle_).ok()) {
+  if (!HasPrimaryKey(*relation) || relation->id == kSnapshot || !IsShared(*relation) ||
+      !AppendHandleOfRow(*relation, row, &handle_).ok()) {
+    return write();
+  }
+  if (relation->id == kSnapshotChanges) {
+    const LockRequest claim =
+        RequestFor(*relation, KeyFingerprint(*relation, handle_), lock_mode::kKeyClaim);
+    VARVE_RETURN_IF_ERROR(locks_->Take(claim, /*waits=*/true).status());
     return write();
   }
   const LockRequest request =
@@ -223,6 +230,34 @@ absl::Status RowLocks::Insert(const RelationRef& relation, std::span<const Datum
   absl::Status status = CheckKeyIsCurrent(relation, write());
   if (!status.ok()) locks_->owner().Release(request);
   return status;
+}
+
+absl::Status RowLocks::AwaitSnapshotOutcome(const RelationRef& relation,
+                                            std::span<const Datum> row) {
+  const SnapshotId last_visible = rows_.base().last_snapshot();
+  // A transaction that has added a snapshot is itself a commit, and must not wait for its rivals.
+  if (relation->id != kSnapshotChanges || !IsShared(*relation) ||
+      rows_.last_snapshot() > last_visible) {
+    return absl::OkStatus();
+  }
+  const Datum& id = row[relation->handle[0]];
+  if (id.is_null() || std::cmp_less_equal(id.int64_value(), last_visible)) return absl::OkStatus();
+  handle_.clear();
+  VARVE_RETURN_IF_ERROR(AppendHandleOfRow(*relation, row, &handle_));
+  LockRequest request =
+      RequestFor(*relation, KeyFingerprint(*relation, handle_), lock_mode::kKeyWrite);
+  request.passes_stalled = false;  // A stalled transaction can still commit.
+  VARVE_RETURN_IF_ERROR(locks_->Take(request, /*waits=*/true).status());
+  locks_->owner().Release(request);
+  // A commit gives up its claim when it is written, which is before it is durable and visible.
+  const Latest* const latest = FindLatest();
+  if (latest != nullptr && std::cmp_less_equal(id.int64_value(), latest->view.last_snapshot())) {
+    return LoseKey(ConcurrentChange("update"));
+  }
+  // A commit whose sync has failed may have reached the log, and so may one of another server.
+  RowStore* const store = rows_.base().state()->store.get();
+  VARVE_RETURN_IF_ERROR(store->CheckWritable());
+  return catalog_.commit_log().Confirm(store);
 }
 
 absl::Status RowLocks::CheckKeyIsCurrent(const RelationRef& relation, const absl::Status& written) {

@@ -43,6 +43,11 @@ class RowLocks {
   absl::Status Update(const RelationRef& relation, const RowVersion& version,
                       std::span<const Datum> row, Write write);
 
+  // INSERT ... ON CONFLICT calls this before Insert. After a failed COMMIT, DuckLake inserts that
+  // commit's key into ducklake_snapshot_changes in this way, and deletes its files if the key is
+  // free. So the call succeeds only when each commit with the key is visible or can never be.
+  absl::Status AwaitSnapshotOutcome(const RelationRef& relation, std::span<const Datum> row);
+
   // --- For unique indexes, within `write` or after LockToDelete ---
 
   // Locks a key that is being added or removed. false: it was locked before, or need not be.

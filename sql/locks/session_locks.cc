@@ -29,7 +29,7 @@ absl::Status DeadlockError(const std::vector<int32_t>& cycle) {
 
 bool IsExplicit(const LockRequest& request) {
   return request.row.has_value()
-             ? (request.modes & lock_mode::kKeyWrite) == 0
+             ? (request.modes & (lock_mode::kKeyWrite | lock_mode::kKeyClaim)) == 0
              : !request.is_for_session && (request.modes & ~lock_mode::kWeak) != 0;
 }
 
@@ -119,6 +119,7 @@ void SessionLocks::EndTransaction() {
   owner_.EndTransaction();
   has_explicit_locks_ = false;
   has_redefined_ = false;
+  job_holds_.clear();
   transaction_advisory_ = 0;
 }
 

@@ -14,6 +14,7 @@
 #include <set>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -64,6 +65,9 @@ class SessionLocks {
   // may, because the next to take them looks at what is written. Who follows any other lock expects
   // its next query to see the commit.
   bool may_release_early() const { return !has_explicit_locks_ && !has_redefined_; }
+  // Keeps a hold on maintenance jobs (maintenance/job_holds.h) until the transaction ends.
+  void KeepJobHold(std::shared_ptr<const void> hold) { job_holds_.push_back(std::move(hold)); }
+  bool holds_jobs() const { return !job_holds_.empty(); }
   void EndTransaction();
 
   // --- Advisory locks ---
@@ -102,6 +106,7 @@ class SessionLocks {
 
   bool has_explicit_locks_ = false;
   bool has_redefined_ = false;  // it holds the lock of a DDL statement
+  std::vector<std::shared_ptr<const void>> job_holds_;
   size_t transaction_advisory_ = 0;
   std::map<Advisory, uint64_t> session_advisory_;  // how often each is held
 };

@@ -76,6 +76,7 @@ class SessionNames : public QueryNames {
                                              std::span<const std::string> arguments) const override;
   std::optional<Value> SessionFunction(std::string_view name,
                                        std::span<const std::string> arguments) const override;
+  SessionLocks* locks() const { return state_.locks; }  // Null means that nothing is locked.
   int64_t TransactionTime() const override { return transaction_->start_time(); }
   int32_t PositionOf(int32_t location) const override { return tree_->PositionOf(location); }
 

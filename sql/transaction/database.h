@@ -9,6 +9,7 @@
 // open, also after it was dropped.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -39,6 +40,8 @@ struct Lake {
   std::shared_ptr<Catalog> catalog;
   std::shared_ptr<CommitTurn> turn{catalog, &catalog->listener<CommitTurn>()};
   std::shared_ptr<SequenceNumbers> sequences = std::make_shared<SequenceNumbers>();
+  // The lake of schema public holds the others, so DROP SCHEMA only empties it and sets this.
+  std::shared_ptr<std::atomic<bool>> is_dropped = std::make_shared<std::atomic<bool>>(false);
   // What pg_catalog says of it.
   std::shared_ptr<LakeDescriptionCache> description = std::make_shared<LakeDescriptionCache>();
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/time/clock.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -38,6 +39,12 @@ void RenewTurnToCommit(const LakeTransaction& lake) {
   const RowChanges& changes = lake.rows.row_changes();
   const RowChanges::OfRelation* const snapshots = changes.Find(kSnapshot);
   lake.turn->Write(snapshots != nullptr && !snapshots->added.empty() ? changes.next_change() : 0);
+}
+
+absl::Status CheckMayCreateSchemas(const CallerRef& caller) {
+  if (caller == nullptr || caller->may_create_schemas()) return absl::OkStatus();
+  return MakeError(sqlstate::kInsufficientPrivilege,
+                   "permission denied: CREATE SCHEMA needs CREATE on the database");
 }
 
 bool InsertsSnapshot(const PgQuery__Node* statement) {
@@ -269,6 +276,10 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   VARVE_ASSIGN_OR_RETURN(LakeTransactionRef transaction, BeginIn(schema));
   if (transaction == nullptr) return nullptr;
   transaction->row_locks.Enable(options_.locks, kDefinitionsTable);
+  transaction->is_dropped = transaction->was_dropped =
+      *transaction->lake->is_dropped &&
+      std::ranges::all_of(transaction->rows.directory()->relations(), &RelationSchema::absent);
+  transaction->is_duckdb = options_.is_duckdb;
   transaction->take_turn = options_.take_turn;
   if (caller_ != nullptr) transaction->permitted.SetRights(caller_->RightsIn(schema));
   transaction->protected_rows.set_is_duckdb(options_.is_duckdb);
@@ -309,13 +320,24 @@ absl::Status SessionTransaction::CreateSchema(std::string_view schema) {
     return MakeError(sqlstate::kReadOnlySqlTransaction,
                      "cannot execute CREATE SCHEMA in a read-only transaction");
   }
+  // Another transaction that is creating the schema may still roll back.
+  const LockRequest creation = {.name = {.schema = schema}, .modes = lock_mode::kDefinition};
+  if (options_.locks != nullptr && std::ranges::count(created_schemas_, schema) == 0) {
+    VARVE_RETURN_IF_ERROR(options_.locks->Take(creation, /*waits=*/true).status());
+  }
+  const absl::Cleanup unlock = [&] {
+    if (options_.locks != nullptr && std::ranges::count(created_schemas_, schema) == 0) {
+      options_.locks->owner().Release(creation);
+    }
+  };
   const LakeRef lake = database_->FindLake(schema);
   if (lake != nullptr) {
     VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef transaction, InLake(schema));
-    // One that was dropped in this transaction, or has nothing in it, can be made again.
+    // One that was dropped, or has nothing in it, can be made again.
     if (transaction != nullptr &&
         (transaction->is_dropped ||
          (schema == kPublicSchema && !transaction->rows.last_snapshot().has_value()))) {
+      if (transaction->was_dropped) VARVE_RETURN_IF_ERROR(CheckMayCreateSchemas(caller_));
       transaction->is_dropped = false;
       return absl::OkStatus();
     }
@@ -328,12 +350,13 @@ absl::Status SessionTransaction::CreateSchema(std::string_view schema) {
     return MakeError(kReservedName,
                      StrCat("schema name \"", schema, "\" is reserved for the views of a lake"));
   }
-  if (caller_ != nullptr && !caller_->may_create_schemas()) {
-    return MakeError(sqlstate::kInsufficientPrivilege,
-                     "permission denied: CREATE SCHEMA needs CREATE on the database");
-  }
+  VARVE_RETURN_IF_ERROR(CheckMayCreateSchemas(caller_));
   VARVE_RETURN_IF_ERROR(database_->CreateLake(schema).status());
   created_schemas_.emplace_back(schema);
+  // The transaction may have listed a schema of this name whose creation was then rolled back.
+  std::erase_if(lakes_, [&](const auto& entry) {
+    return entry.first == schema && !entry.second->rows.has_changes();
+  });
   return absl::OkStatus();
 }
 
@@ -366,7 +389,9 @@ void SessionTransaction::Restore(const Savepoint& savepoint) {
     // A lake that was first touched since has nothing from before: 0 is its beginning.
     const auto marked = savepoint.lakes.find(schema);
     lake->rows.RollbackTo(marked == savepoint.lakes.end() ? 0 : marked->second);
-    lake->is_dropped = std::ranges::count(savepoint.dropped_schemas, schema) > 0;
+    lake->is_dropped = marked == savepoint.lakes.end()
+                           ? lake->was_dropped
+                           : std::ranges::count(savepoint.dropped_schemas, schema) > 0;
   }
   user_edits_.resize(savepoint.num_user_edits);
 }
@@ -517,6 +542,10 @@ absl::Status SessionTransaction::RemoveSealed() {
 void SessionTransaction::Rollback() {
   lakes_.clear();
   for (const LakeTransactionRef& lake : std::exchange(sealed_, {})) lake->rows.UnsealCatalog();
+  RemoveCreatedSchemas();
+}
+
+void SessionTransaction::RemoveCreatedSchemas() {
   for (const std::string& schema : std::exchange(created_schemas_, {})) {
     const LakeRef lake = database_->FindLake(schema);
     if (lake == nullptr) continue;

@@ -122,7 +122,7 @@ class SessionTransaction {
 
   // CREATE SCHEMA and DROP SCHEMA … CASCADE. A new schema is there for everybody at once, and goes
   // again if the transaction fails, unless others have created tables in it; a dropped one goes
-  // when it commits.
+  // when it commits. A second creator waits until the transaction of the first has ended.
   absl::Status CreateSchema(std::string_view schema);
   absl::Status DropSchema(std::string_view schema);
 
@@ -139,6 +139,8 @@ class SessionTransaction {
   // that.
   absl::Status Commit(const std::function<void()>& wake);
   void Rollback();
+  // This is the part of Rollback that others can see. It must precede the release of the locks.
+  void RemoveCreatedSchemas();
 
   // A commit that is written. It keeps its lake open, whose queue it waits in.
   using Written = std::shared_ptr<Publication>;
