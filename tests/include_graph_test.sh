@@ -7,7 +7,7 @@ set -euo pipefail
 order='base base/datetime mvcc columnar/encoding columnar relations store store/refs store/load tiers
   catalog catalog/upkeep objects lake/inspect lake/files lake lake/statistics lake/pruning lake/protect lake/access lake/migrate lake/retract lake/verify lake/guard lake/heal lake/client lake/commit
   interchange/tables interchange/csv interchange/postgres interchange/sqlite interchange/duckdb interchange/heal interchange interchange/checkpoint
-  compat replication refs refs/merge maintenance maintenance/worker iceberg admin
+  compat replication refs refs/merge maintenance maintenance/worker maintenance/client iceberg admin
   capi
   sql/values sql/limits sql/locks sql/syntax sql/tables sql/tables/system sql/tables/varve sql/general sql/joins
   sql/settings sql/transaction sql/query sql/names sql/dml sql/ddl sql server web web/iceberg tools'

@@ -1,6 +1,6 @@
 // The entries of the table of client faults that read or write a commit's Parquet files. They need
 // the worker and the Parquet reader, so a higher layer implements them
-// (maintenance/commit_files.h).
+// (maintenance/client/commit_files.h).
 //
 // Thread-safety: as the transaction.
 #pragma once

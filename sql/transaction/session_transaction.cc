@@ -14,7 +14,7 @@
 #include "lake/client/whole_flush.h"
 #include "lake/commit_pipeline.h"
 #include "lake/lost_ids.h"
-#include "maintenance/commit_files.h"
+#include "maintenance/client/commit_files.h"
 #include "sql/syntax/nodes.h"
 #include "sql/tables/system/system_tables.h"
 #include "sql/tables/varve/varve_tables.h"

@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "catalog/catalog.h"
 #include "catalog/row_transaction.h"
-#include "maintenance/commit_file_access.h"
+#include "maintenance/client/commit_file_access.h"
 
 namespace varve {
 

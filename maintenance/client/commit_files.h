@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "lake/client/file_checks.h"
-#include "maintenance/commit_file_access.h"
-#include "maintenance/dated_deletes.h"
-#include "maintenance/nan_flags.h"
-#include "maintenance/uncounted_nulls.h"
+#include "maintenance/client/commit_file_access.h"
+#include "maintenance/client/dated_deletes.h"
+#include "maintenance/client/nan_flags.h"
+#include "maintenance/client/uncounted_nulls.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "maintenance/nan_flags.h"
+#include "maintenance/client/nan_flags.h"
 
 #include <algorithm>
 #include <cassert>

@@ -1,4 +1,4 @@
-#include "maintenance/uncounted_nulls.h"
+#include "maintenance/client/uncounted_nulls.h"
 
 #include <cassert>
 #include <cstdint>
@@ -37,7 +37,6 @@ struct UncountedColumns {
 
 // By table: the columns that become NOT NULL, and their files without a count of NULLs.
 absl::StatusOr<std::map<int64_t, UncountedColumns>> FindUncountedColumns(const CommitView& commit) {
-  constexpr auto kAfter = CommitView::Side::kAfter;
   std::map<int64_t, UncountedColumns> tables;
   VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kColumn, [&](const VisitedRow& column) {
     const absl::StatusOr<bool> is_new = BecomesNotNull(commit, column);
@@ -47,8 +46,8 @@ absl::StatusOr<std::map<int64_t, UncountedColumns>> FindUncountedColumns(const C
       if (CountsNulls(column.Text("column_type"), statistics)) return absl::OkStatus();
       VARVE_ASSIGN_OR_RETURN(
           const bool is_live,
-          commit.AnyRow(kAfter, kDataFile, {table, statistics.Key(2)}, VersionSet::kLive,
-                        [](const VisitedRow& /*file*/) { return true; }));
+          commit.AnyRow(CommitView::Side::kAfter, kDataFile, {table, statistics.Key(2)},
+                        VersionSet::kLive, [](const VisitedRow& /*file*/) { return true; }));
       if (!is_live) return absl::OkStatus();
       tables[table].columns.insert(column.Key(1));
       tables[table].files.push_back(statistics.Key(2));

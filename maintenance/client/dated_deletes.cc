@@ -1,4 +1,4 @@
-#include "maintenance/dated_deletes.h"
+#include "maintenance/client/dated_deletes.h"
 
 #include <algorithm>
 #include <cassert>
