@@ -1,12 +1,10 @@
 #include "sql/table_locks.h"
 
-#include <algorithm>
 #include <memory>
 #include <vector>
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "catalog/duplicate_key.h"
 #include "maintenance/job_holds.h"
 #include "relations/inlined_names.h"
 #include "sql/ddl/definition.h"
@@ -153,25 +151,6 @@ absl::Status RunLockTable(const PgQuery__LockStmt& statement, const SessionNames
         *table->range_var, names, mode, statement.nowait != 0 ? IfLocked::kFail : IfLocked::kWait));
   }
   return absl::OkStatus();
-}
-
-absl::Status LockNewLakeTable(const LakeTransaction& lake, std::string_view table,
-                              SessionLocks* locks) {
-  if (locks == nullptr ||
-      std::ranges::count(BuiltinRelations(), table, &RelationSchema::name) == 0) {
-    return absl::OkStatus();
-  }
-  VARVE_RETURN_IF_ERROR(locks->TakeTable(lake.lake->schema, table, lock_mode::kDefinition));
-  const auto has_table = [&](const ReadView& view) {
-    const RelationRef relation = view.relations().FindByName(table);
-    return relation != nullptr && !relation->absent;
-  };
-  if (has_table(lake.rows.base()) || !has_table(lake.lake->catalog->Written())) {
-    return absl::OkStatus();
-  }
-  if (locks->rereads()) return locks->Repeat();
-  VARVE_RETURN_IF_ERROR(AwaitEarlierWriters(lake));  // The client looks for the lake next.
-  return WithSqlWords(DuplicateRelationError(table), *lake.lake);
 }
 
 absl::Status LockForDefinition(const PgQuery__Node& statement, const SessionNames& names,

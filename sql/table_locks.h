@@ -20,11 +20,4 @@ absl::Status RunLockTable(const PgQuery__LockStmt& statement, const SessionNames
 absl::Status LockForDefinition(const PgQuery__Node& statement, const SessionNames& names,
                                SessionTransaction* transaction);
 
-// CREATE TABLE calls this for a name that the transaction does not see. If it is one of DuckLake's
-// own tables, the statement waits for another transaction that is creating it, and fails
-// if that has committed. Of two clients that create a lake at once, the loser can attach the
-// winner's lake only if it learns of it before its COMMIT. `locks` may be null.
-absl::Status LockNewLakeTable(const LakeTransaction& lake, std::string_view table,
-                              SessionLocks* locks);
-
 }  // namespace varve::sql

@@ -6,6 +6,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/duplicate_key.h"
 #include "sql/ddl/index_statements.h"
 #include "sql/ddl/sequences.h"
 #include "sql/ddl/table_constraints.h"
@@ -13,7 +14,6 @@
 #include "sql/query/expression.h"
 #include "sql/settings/no_effect.h"
 #include "sql/syntax/nodes.h"
-#include "sql/table_locks.h"
 #include "sql/transaction/dump_session.h"
 #include "sql/transaction/visible_order.h"
 #include "sql/values/sql_error.h"
@@ -62,6 +62,30 @@ void AddUniqueConstraint(const PgQuery__Constraint& constraint, std::vector<std:
                             .name = std::string(TextOf(constraint.conname)),
                             .columns = std::move(columns),
                             .nulls_are_distinct = constraint.nulls_not_distinct == 0});
+}
+
+// If the new table is one of DuckLake's own, this waits for another transaction that is creating
+// it, and fails if that has committed. Of two clients that create a lake at once, the loser can
+// attach the winner's lake only if it learns of it before its COMMIT. `locks` may be null.
+absl::Status LockNewLakeTable(const LakeTransaction& lake, std::string_view table,
+                              SessionLocks* locks) {
+  if (locks == nullptr ||
+      std::ranges::count(BuiltinRelations(), table, &RelationSchema::name) == 0) {
+    return absl::OkStatus();
+  }
+  VARVE_RETURN_IF_ERROR(locks->TakeTable(lake.lake->schema, table, lock_mode::kDefinition));
+  Catalog& catalog = *lake.lake->catalog;
+  const ReadView written = catalog.Written();
+  const auto has_table = [&](const ReadView& view) {
+    const RelationRef relation = view.relations().FindByName(table);
+    return relation != nullptr && !relation->absent;
+  };
+  if (has_table(lake.rows.base()) || !has_table(written)) {
+    return absl::OkStatus();
+  }
+  if (locks->rereads()) return locks->Repeat();
+  VARVE_RETURN_IF_ERROR(catalog.WaitForPublication(written));  // The client looks for it next.
+  return WithSqlWords(DuplicateRelationError(table), *lake.lake);
 }
 
 }  // namespace
