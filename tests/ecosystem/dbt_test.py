@@ -9,7 +9,7 @@ import threading
 import unittest
 from pathlib import Path
 
-from tests.client.harness import CommandError, Server
+from tests.client.harness import CommandError, Server, format_1_0
 from tests.ecosystem.namespace import in_namespace
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -38,7 +38,7 @@ class DbtTest(unittest.TestCase):
         for name, text in PROJECT.items():
             (self.project / name).parent.mkdir(parents=True, exist_ok=True)
             (self.project / name).write_text(text)
-        self.main = self.server.attach()
+        self.main = self.server.attach("lake", *format_1_0())  # dbt has DuckDB 1.5
         self.main.sql("""CREATE SCHEMA raw; CREATE TABLE raw.events (id INT);
                          CREATE TABLE raw.orders AS SELECT range AS id, 10 AS amount FROM range(100);
                          CREATE TABLE raw.customers AS SELECT range AS id, 'new' AS tier FROM range(50)""")

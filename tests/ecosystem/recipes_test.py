@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import unittest
 
-from tests.client.harness import Server, program
+from tests.client.harness import Server, format_1_0, program
 from tests.client.python_tools import ENVIRONMENT, THIRD_PARTY, python_of
 from tests.ecosystem.namespace import ROOT, in_namespace
 
@@ -17,9 +17,7 @@ class RecipesTest(unittest.TestCase):
     def start(self, tool, user, *options):
         self.server = self.enterContext(Server("--maintain"))
         self.server.set_role("admin")
-        self.main = self.server.new_shell()
-        self.main.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo()}' AS lake (DATA_PATH"
-                      f" '{self.server.data_path()}/' {''.join(options)}); USE lake")
+        self.main = self.server.attach("lake", *options, *format_1_0())  # the tools have DuckDB 1.5
         self.project = shutil.copytree(ROOT / "examples", self.server.folder / "examples") / tool
         self.environment = os.environ | ENVIRONMENT | {
             "PGHOST": "127.0.0.1", "PGPORT": str(self.server.port), "PGUSER": user, "PGPASSWORD": "p@ss: 1",
@@ -64,14 +62,14 @@ class RecipesTest(unittest.TestCase):
 
     @in_namespace
     def test_dlt_loses_no_row_after_a_failed_audit(self):
-        self.start("dlt", "loader", ", METADATA_SCHEMA 'ducklake'")
+        self.start("dlt", "loader", "METADATA_SCHEMA 'ducklake'")
         self.run_tool("env", "METADATA_SCHEMA=typo", "../publish.sh", "true", failure="typo")
         self.environment["METADATA_SCHEMA"] = "ducklake"
         self.check_loads(python_of("loaders"), "load.py", "orders.csv", self.server.data_path(), audit="audit failed")
 
     @in_namespace
     def test_dlt_publishes_no_gap_after_a_restore(self):
-        self.start("dlt", "loader", ", METADATA_SCHEMA 'ducklake'")
+        self.start("dlt", "loader", "METADATA_SCHEMA 'ducklake'")
         load = "../publish.sh", python_of("loaders"), "load.py", "orders.csv", self.server.data_path()
         for orders in 0, 20, 40:
             self.set_orders(orders)

@@ -2,7 +2,7 @@
 
 import unittest
 
-from tests.client.harness import OWNER_RECORD, Server, varve
+from tests.client.harness import OWNER_RECORD, Server, format_1_0, varve
 from tests.client.python_tools import run_python
 
 
@@ -71,7 +71,7 @@ class SdkTest(unittest.TestCase):
         self.assertEqual(self.sdk("result = len(connect('archive').table('t').read_polars())"), 50)
 
     def test_orphan_deletion_spares_files_whose_paths_are_no_urls(self):
-        self.server.attach("plain")
+        self.server.attach("plain", *format_1_0())
         for lake in "lake", "plain":
             self.duck("""CREATE TABLE p (k TEXT, v INT); ALTER TABLE p SET PARTITIONED BY (k);
                 INSERT INTO p SELECT ['New York', 'é', 'ok'][range % 3 + 1], range FROM range(90)""", lake)
@@ -83,7 +83,8 @@ class SdkTest(unittest.TestCase):
             self.assertEqual(self.server.files(lake), files)
 
     def test_a_file_above_a_plain_data_path_is_refused(self):
-        self.server.attach("plain").sql("CREATE TABLE t AS SELECT range AS id, NULL::DATE AS day FROM range(50)")
+        self.server.attach("plain", *format_1_0()).sql(
+            "CREATE TABLE t AS SELECT range AS id, NULL::DATE AS day FROM range(50)")
         write = "connect('plain').table('t').write_polars(rows(range(50)))"
         with self.assertRaisesRegex(Exception, "varve relocate"):
             self.sdk(write)
@@ -92,7 +93,7 @@ class SdkTest(unittest.TestCase):
         self.assertEqual(self.duck("SELECT sum(id)::INT FROM t", "plain"), [(2450,)])
 
     def test_a_table_moves_only_from_a_data_path_that_is_a_url(self):
-        self.server.attach("plain").sql("CREATE TABLE m AS SELECT range AS id FROM range(50)")
+        self.server.attach("plain", *format_1_0()).sql("CREATE TABLE m AS SELECT range AS id FROM range(50)")
         move = "lake = connect('plain'); lake.move_tables([lake.table('m')], connect())"
         with self.assertRaisesRegex(Exception, "left a folder out"):
             self.sdk(move)
