@@ -128,7 +128,10 @@ class ServedDataPathTest(unittest.TestCase):
         with self.serving(CATALOG, store, "--data-path=data"):
             with self.serving(*follower, "--data-path=data") as lake:
                 self.assertEqual(settings(lake), {"version": "1.0", "data_path": f"{self.folder}/data/"})
-            self.assert_refused([*follower, "--data-path=other"], "has the data path")
+            self.assert_refused([*follower, "--data-path=moved"], "has the data path")
+            varve("relocate", f"{self.folder}/moved/", f"--catalog={self.folder}/lake.varve")
+            with self.serving(*follower, "--data-path=moved") as lake:  # its own copy still has the former path
+                self.assertEqual(settings(lake)["data_path"], f"{self.folder}/moved/")
 
     def test_a_writer_that_has_lost_its_disk_creates_no_second_lake(self):
         flags = [f"--store=file:{self.folder}/log-store", "--data-path=data"]
