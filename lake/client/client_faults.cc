@@ -58,7 +58,8 @@ struct ClientFault {
   // The entry runs only if the commit changes one of these relations. Unused places are 0.
   std::array<RelationId, 4> triggers;
   std::string_view after = {};  // the entry whose result it reads
-  // Some of the server's own commits copy or rebuild a client's rows, and need the same care.
+  // Some of the server's own commits copy or rebuild a client's rows, and need the same care,
+  // whatever the scope and the mode are.
   CommitOrigins origins = {CommitOrigin::kClient};
   // A client's commit under a lower mode skips it. Refusals are judged by the guard's own mode.
   GuardMode least_mode = GuardMode::kCorrect;
@@ -124,7 +125,7 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .triggers = {kAnyInlinedTable},
      .run = OnRows<DropRedundantDeletes>},
     {.name = "relative-paths",
-     .clients = "DuckDB 1.5, ducklake-sdk",
+     .clients = "DuckDB 1.5 and 2.0, ducklake-sdk",
      .phase = FaultPhase::kIntent,
      .triggers = {kSchema, kTable, kDataFile, kDeleteFile},
      .run = OnRows<CorrectRelativePaths>},
@@ -167,7 +168,7 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .origins = {CommitOrigin::kClient, CommitOrigin::kMerge},
      .run = OnRows<KeepDeleteHistory>},
     {.name = "dropped-tables",
-     .clients = "DuckDB 1.5",
+     .clients = "DuckDB 1.5 and 2.0",
      .phase = FaultPhase::kHistory,
      .triggers = {kTable},
      .run = OnRows<EndLateFilesOfDrops>},
@@ -188,6 +189,7 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
     {.name = "current-inlined-table",
      .clients = "DuckDB 1.5",
      .phase = FaultPhase::kDerived,
+     .scope = FaultScope::kOpenToDuckDb15,
      .triggers = {kSchemaVersions},
      .after = "inlined-schema-version",
      .origins = {CommitOrigin::kClient, CommitOrigin::kRestore},
@@ -294,9 +296,10 @@ bool IsEnabled(const ClientFault& fault, const PendingCommit& pending) {
          !IsSwitchedOff(fault.name);
 }
 
-absl::StatusOr<bool> IsInScope(FaultScope scope, ClientKind client, const ReadView& lake) {
-  if (scope == FaultScope::kProvenByRows) return true;
-  if (scope == FaultScope::kSentByDuckDb15) return client == ClientKind::kDuckDb15;
+absl::StatusOr<bool> IsInScope(FaultScope scope, const PendingCommit& pending,
+                               const ReadView& lake) {
+  if (scope == FaultScope::kProvenByRows || pending.origin != CommitOrigin::kClient) return true;
+  if (scope == FaultScope::kSentByDuckDb15) return pending.client == ClientKind::kDuckDb15;
   VARVE_ASSIGN_OR_RETURN(const std::string version, LakeVersion(lake));
   return IsOpenToDuckDb15(version);
 }
@@ -314,8 +317,7 @@ absl::Status ClientFaults::Run(FaultPhase phase) {
         !IsTriggered(fault, rows_.row_changes())) {
       continue;
     }
-    VARVE_ASSIGN_OR_RETURN(const bool is_in_scope,
-                           IsInScope(fault.scope, pending_.client, rows_.base()));
+    VARVE_ASSIGN_OR_RETURN(const bool is_in_scope, IsInScope(fault.scope, pending_, rows_.base()));
     if (!is_in_scope) continue;
     const uint64_t first_change = rows_.row_changes().next_change();
     VARVE_RETURN_IF_ERROR(fault.run(context));

@@ -28,7 +28,7 @@ enum class FaultPhase : uint8_t {
 enum class FaultScope : uint8_t {
   kProvenByRows,    // nothing: it acts only on rows that are wrong whoever has sent them
   kSentByDuckDb15,  // the same rows are right if another client sends them
-  kOpenToDuckDb15,  // the rows are right, but DuckDB 1.5 would misread them and can attach the lake
+  kOpenToDuckDb15,  // the rows are right, but DuckDB 1.5 can attach the lake and would go wrong
 };
 
 // Applies the table to one commit.

@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/strings.h"
+
 namespace varve {
 namespace {
 
@@ -18,6 +20,7 @@ bool InsertsSnapshotAsDuckDb15(std::string_view text) {
 }  // namespace
 
 void ClientRecognizer::NoteStatement(std::string_view text) {
+  text = Trimmed(text);  // one message can hold several statements
   if (std::exchange(has_ended_, text == "COMMIT" || text == "ROLLBACK")) {
     kind_ = ClientKind::kUnknown;
   }

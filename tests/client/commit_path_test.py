@@ -8,7 +8,9 @@ import struct
 import unittest
 
 import psycopg2
-from harness import CommandError, Server
+from harness import CommandError, Server, client_version
+
+IS_DUCKDB_15 = client_version() < (2, 0)
 
 
 class LakeTest(unittest.TestCase):
@@ -39,6 +41,22 @@ class LakeTest(unittest.TestCase):
         self.catalog(f"BEGIN; INSERT INTO ducklake_snapshot VALUES ({snapshot}, now(), {version + 1},"
                      f" {next_id + objects}, {next_file + files});"
                      f" {rows.format(s=snapshot, id=next_id, file=next_file)}; {listed} COMMIT")
+
+    def assert_only_duckdb_15_is_refused(self, statements, rule):
+        """The caller then checks the rows, which are right in either case."""
+        if IS_DUCKDB_15:
+            self.assertRaisesRegex(CommandError, rule, self.duck.sql, statements)
+        else:
+            self.duck.sql(statements)
+
+    def merge_twice(self):
+        """Replaces THREE_FILES by two files with all their rows, as two merges in one transaction of DuckDB 1.5 do."""
+        files = ", ".join(f"({{file}} + {copy}, 1, 1, '{copy}.parquet', true, 'parquet', 60, 100, 0, 3)"
+                          for copy in (0, 1))
+        self.commit("DELETE FROM ducklake_file_column_stats; DELETE FROM ducklake_data_file;"
+                    "INSERT INTO ducklake_data_file (data_file_id, table_id, begin_snapshot, path, path_is_relative,"
+                    f" file_format, record_count, file_size_bytes, row_id_start, partial_max) VALUES {files}",
+                    "merge_adjacent:1", files=2)
 
     def last_changes(self):
         return self.catalog("SELECT coalesce(changes_made, '-') FROM ducklake_snapshot_changes"
@@ -194,7 +212,7 @@ class UnguardedTest(LakeTest):
     def test_heal_widens_misread_bounds(self):
         self.duck.sql("CREATE TABLE t AS SELECT 0.00005::FLOAT AS x FROM range(20);"
                       "INSERT INTO t SELECT 0.5 FROM range(20)")
-        self.assertEqual(self.rows_of("t WHERE x = 0.00005"), 0)
+        self.assertEqual(self.rows_of("t WHERE x = 0.00005"), 0 if IS_DUCKDB_15 else 20)
         self.assertIn("bound-misread", self.findings())
         self.server.varve("verify")  # it is no error
         self.server.varve("heal")
@@ -212,7 +230,7 @@ class UnguardedTest(LakeTest):
 
     def test_heal_does_not_hide_doubled_rows(self):
         self.duck.sql(THREE_FILES)
-        self.duck.sql(f"BEGIN; {MERGE}; {MERGE}; COMMIT")
+        self.merge_twice()
         for step in "SELECT 1", "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)":
             self.duck.sql(step)
             with self.assertRaisesRegex(CommandError, "rows-repeated"):
@@ -248,8 +266,12 @@ class UnreadDeletesTest(LakeTest):
         for statement in ("SELECT count(*) FROM t", "ROLLBACK"):
             self.assertRaises(CommandError, duck.sql, statement)
         for statement in ("UPDATE t SET v = 1 WHERE i < 30", "UPDATE t SET v = 1", "DELETE FROM t WHERE i < 30"):
-            self.assertRaisesRegex(CommandError, "unread-deletes", duck.sql, statement)
-        self.assertEqual(self.server.attach().sql("SELECT count(i % 2), max(v) FROM t"), [(98, 0)])
+            if IS_DUCKDB_15:
+                self.assertRaisesRegex(CommandError, "unread-deletes", duck.sql, statement)
+            else:  # It does not remember a failed probe.
+                duck.sql(statement)
+        self.assertEqual(self.server.attach().sql("SELECT count(i % 2), max(v) FROM t"),
+                         [(98, 0) if IS_DUCKDB_15 else (70, 1)])
 
     def test_prepared_statements_and_drops_pass(self):
         self.duck.sql("PREPARE p AS UPDATE t SET v = v + 1 WHERE i // 20 = $1; EXECUTE p(0); EXECUTE p(1);"
@@ -264,8 +286,8 @@ class LawTest(LakeTest):
         self.duck.sql(THREE_FILES)
         for change, call, rows in ("SELECT 1", MERGE, 60), ("DELETE FROM t WHERE range % 3 = 0", REWRITE, 40):
             self.duck.sql(change)
-            with self.assertRaisesRegex(CommandError, f"{rows} rows are replaced by {2 * rows}.*guard rule row-count"):
-                self.duck.sql(f"BEGIN; {call}; {call}; COMMIT")
+            self.assert_only_duckdb_15_is_refused(f"BEGIN; {call}; {call}; COMMIT",
+                                                  f"{rows} rows are replaced by {2 * rows}.*guard rule row-count")
             self.assertEqual(self.rows_of("t"), rows)
             self.duck.sql(call)
             self.assertEqual((self.rows_of("t"), self.rows_of("t AT (VERSION => 3)")), (rows, 60))
@@ -290,9 +312,9 @@ class LawTest(LakeTest):
     def test_a_nul_in_an_inlined_struct_is_refused(self):
         self.duck.sql("CREATE TABLE t (s STRUCT(note VARCHAR)); INSERT INTO t VALUES ({note: 'CONCAT(a)'})")
         insert = "INSERT INTO t VALUES ({note: 'a' || chr(0) || 'b'})"
-        with self.assertRaisesRegex(CommandError, "NUL character.*guard rule nested-value-unreadable"):
-            self.duck.sql(insert)
-        self.duck.sql(f"CALL lake.set_option('data_inlining_row_limit', 0); {insert}")
+        self.assert_only_duckdb_15_is_refused(insert, "NUL character.*guard rule nested-value-unreadable")
+        if IS_DUCKDB_15:  # DuckDB 2.0 writes such a row to a file by itself.
+            self.duck.sql(f"CALL lake.set_option('data_inlining_row_limit', 0); {insert}")
         self.assertEqual(self.duck.sql("SELECT length(s.note) FROM t ORDER BY 1"), [(3,), (9,)])
 
     def test_an_inlined_nested_value_is_refused_exactly_if_duckdb_would_misread_it(self):
@@ -363,8 +385,9 @@ class LawTest(LakeTest):
 
     def test_a_row_is_not_deleted_twice(self):
         self.duck.sql("CREATE TABLE t (i INT); INSERT INTO t VALUES (1), (2); DELETE FROM t WHERE i = 1")
+        end = "end_snapshot" if IS_DUCKDB_15 else "_ducklake_end_snapshot"
         with self.assertRaisesRegex(CommandError, "snapshot 3 has ended it.*deleted-twice"):
-            self.commit("UPDATE ducklake_inlined_data_1_1 SET end_snapshot = {s} WHERE i = 1", "inlined_delete:1")
+            self.commit(f"UPDATE ducklake_inlined_data_1_1 SET {end} = {{s}} WHERE i = 1", "inlined_delete:1")
 
     def test_a_rename_conflicts_in_either_order(self):
         other = self.server.attach()
@@ -382,6 +405,31 @@ class LawTest(LakeTest):
                     other.sql(first)
                     with self.assertRaisesRegex(CommandError, "guard rule rename|Transaction conflict"):
                         self.duck.sql("COMMIT")
+
+
+class ClientScopeTest(LakeTest):
+    """The same rows, sent with the statements of different clients (docs/client-faults.md)."""
+
+    BEGIN = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ"
+    OPENINGS = {"DuckDB 1.5": BEGIN, "DuckDB 2.0": f"{BEGIN}; SET LOCAL extra_float_digits = 3", "unknown": "BEGIN"}
+
+    def test_backslashes_are_doubled_only_for_duckdb_15(self):
+        self.duck.sql("CREATE TABLE t AS SELECT 'first' AS client, {path: 'a'} AS file")
+        with contextlib.closing(psycopg2.connect(self.server.conninfo())) as connection:
+            connection.autocommit = True
+            cursor = connection.cursor()
+            for row, (client, opening) in enumerate(self.OPENINGS.items(), 1):
+                cursor.execute("SELECT snapshot_id + 1, schema_version, next_catalog_id, next_file_id + 1"
+                               " FROM ducklake_snapshot ORDER BY 1 DESC LIMIT 1")
+                snapshot, *counters = cursor.fetchone()
+                cursor.execute(rf"""{opening};
+                    INSERT INTO public.ducklake_snapshot VALUES ({snapshot}, NOW(), {', '.join(map(str, counters))});
+                    INSERT INTO ducklake_inlined_data_1_1
+                        VALUES ({row}, {snapshot}, NULL, '{client}', $${{'path': 'a\\b'}}$$);
+                    UPDATE ducklake_table_stats SET record_count = {row + 1}, next_row_id = {row + 1};
+                    INSERT INTO ducklake_snapshot_changes VALUES ({snapshot}, 'inlined_insert:1'); COMMIT""")
+        self.assertEqual(dict(self.duck.sql("SELECT client, file.path FROM t")),
+                         {"first": "a", "DuckDB 1.5": r"a\\b", "DuckDB 2.0": r"a\b", "unknown": r"a\b"})
 
 
 class ChangesListTest(LakeTest):
@@ -431,8 +479,8 @@ class CorrectingModeTest(LakeTest):
         self.assertEqual(self.rows_of("f WHERE x = 0.00005"), 20)
         self.duck.sql(THREE_FILES)
         self.duck.sql(f"BEGIN; {MERGE}; {MERGE}; COMMIT")
-        self.assertEqual(self.rows_of("t"), 120)
-        self.assertIn("guard rule row-count would refuse", self.server.log())
+        self.assertEqual(self.rows_of("t"), 120 if IS_DUCKDB_15 else 60)
+        self.assertEqual("guard rule row-count would refuse" in self.server.log(), IS_DUCKDB_15)
 
 
 class UnknownTest(LakeTest):
@@ -503,14 +551,14 @@ class FlushPositionsTest(LakeTest):
                     self.server.varve("maintenance", "apply", f"t{number}")
                     self.duck.sql(flush)
                 self.assertEqual(self.value(query), "[0, 2]")
-        self.assertGreater(len(refused), 5)
+        self.assertTrue(len(refused) > 5 if IS_DUCKDB_15 else not refused, refused)
         self.assertEqual(harmless, [])
 
     def test_a_flush_by_offsets_or_by_chance_is_refused(self):
         for order in "k", "random()":
             self.duck.sql(f"CREATE OR REPLACE TABLE t (i INT, k TIMETZ); ALTER TABLE t SET SORTED BY ({order});"
                           "INSERT INTO t VALUES (1, '10:00:00+05'), (2, '08:00:00+00'); DELETE FROM t WHERE i = 2")
-            self.assertRaisesRegex(CommandError, "guard rule flush-positions", self.duck.sql, FLUSH)
+            self.assert_only_duckdb_15_is_refused(FLUSH, "guard rule flush-positions")
             self.assertEqual(self.duck.sql("SELECT i FROM t"), [(1,)])
 
     def test_a_new_file_does_not_excuse_a_flush_that_loses_past_rows(self):
@@ -520,7 +568,7 @@ class FlushPositionsTest(LakeTest):
             with self.subTest(steps):
                 self.duck.sql("CREATE OR REPLACE TABLE t (i INT); INSERT INTO t VALUES (1), (2)")
                 snapshot = self.value("FROM current_snapshot()")
-                self.assertRaisesRegex(CommandError, "guard rule", self.duck.sql, f"BEGIN; {steps}; COMMIT")
+                self.assert_only_duckdb_15_is_refused(f"BEGIN; {steps}; COMMIT", "guard rule")
                 self.assertEqual(self.value(f"SELECT count(i % 2) FROM t AT (VERSION => {snapshot})"), 2)
 
     def test_a_dropped_table_expires_beside_a_flush(self):
@@ -532,8 +580,8 @@ class FlushPositionsTest(LakeTest):
     def test_an_order_that_the_flushing_transaction_sets_counts(self):
         self.duck.sql("CREATE TABLE t (i INT, k UBIGINT); INSERT INTO t VALUES (0, 10), (1, 9), (2, 100), (3, 2);"
                       "DELETE FROM t WHERE i = 1")
-        with self.assertRaisesRegex(CommandError, "guard rule flush-positions"):
-            self.duck.sql(f"BEGIN; ALTER TABLE t SET SORTED BY (k); {FLUSH}; COMMIT")
+        self.assert_only_duckdb_15_is_refused(f"BEGIN; ALTER TABLE t SET SORTED BY (k); {FLUSH}; COMMIT",
+                                              "guard rule flush-positions")
         self.assertEqual(self.value("SELECT list(i ORDER BY i)::VARCHAR FROM t"), "[0, 2, 3]")
 
     def test_orders_in_which_the_deleted_row_keeps_its_place_are_flushed(self):
@@ -548,8 +596,9 @@ class FlushPositionsTest(LakeTest):
                       "CREATE TABLE t (i INT, k TIMESTAMPTZ); ALTER TABLE t SET PARTITIONED BY (month(k));"
                       "INSERT INTO t VALUES (0, '2020-03-31 23:30:00+00'), (1, '2020-03-15 12:00:00+00');"
                       "DELETE FROM t WHERE i = 0")
-        self.assertRaisesRegex(CommandError, "time zone.*flush-positions", self.duck.sql, FLUSH)
-        self.assertEqual(len(self.duck.sql(f"SET GLOBAL TimeZone = 'Europe/Berlin'; {FLUSH}")), 1)
+        self.assert_only_duckdb_15_is_refused(FLUSH, "time zone.*flush-positions")
+        flushed = self.duck.sql(f"SET GLOBAL TimeZone = 'Europe/Berlin'; {FLUSH}")
+        self.assertEqual(len(flushed), 1 if IS_DUCKDB_15 else 0)
         self.assertEqual(self.duck.sql("SELECT i FROM t"), [(1,)])
 
 
@@ -559,7 +608,7 @@ class UncorrectedValuesTest(LakeTest):
     def test_heal_respells_the_structs_that_verify_finds(self):
         value = "{note: 'it''s', day: DATE '2020-01-01'}"
         self.duck.sql(f"CREATE TABLE t AS SELECT {value} AS v; INSERT INTO t VALUES ({value})")
-        self.assertIn("nested-value-unreadable", self.findings())
+        self.assertEqual("nested-value-unreadable" in self.findings(), IS_DUCKDB_15)
         self.server.varve("heal")
         self.assertEqual(self.findings(), set())
         self.assertEqual(self.duck.sql(f"SELECT v = {value} FROM t AT (VERSION => 2)"), [(True,), (True,)])

@@ -2,8 +2,10 @@
 
 import unittest
 
-from tests.client.harness import CommandError, Server
+from tests.client.harness import CommandError, Server, client_version
 
+# DuckDB 2.0 lets the catalog cast inlined dates for a flush, so they end where those of PostgreSQL do.
+LAST_DATE = "5877641-06-25" if client_version() < (2, 0) else "5874897-12-31"
 EXTREMES = {
     "BOOLEAN": ["true", "false"],
     "HUGEINT": ["1", "-1234567890123456789012345678901"],
@@ -11,7 +13,7 @@ EXTREMES = {
     "FLOAT": ["0.1", "nan", "-inf", "3.4e38", "1e-45"],
     "DOUBLE": ["0.1", "inf", "nan", "-1.7e308", "5e-324"],
     "DECIMAL(38, 38)": ["0.5", "-0.99999999999999999999999999999999999999"],
-    "DATE": ["2020-01-01", "0044-03-15 (BC)", "5877641-06-25", "infinity", "-infinity"],
+    "DATE": ["2020-01-01", "0044-03-15 (BC)", LAST_DATE, "infinity", "-infinity"],
     "TIME": ["12:00:00.5", "24:00:00"],
     "TIMESTAMP": ["2020-01-01", "0044-03-15 (BC) 12:00:00", "294246-01-01", "infinity", "-infinity"],
     "TIMESTAMP_S": ["2020-01-01", "9999-01-01"],

@@ -7,7 +7,7 @@ import unittest
 import psycopg2
 
 from by_name.runner import new_database
-from harness import CommandError, DuckDb, Server
+from harness import CommandError, DuckDb, Server, client_version
 from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
 from tests.server.effects.fixture import postgres
 
@@ -77,10 +77,33 @@ class RestoredColumnTest(MergeCase):
             self.assertRaisesRegex(CommandError, "hidden-column", self.varve, "merge", "c")
 
 
+class AddedColumnTest(unittest.TestCase):
+    """DuckDB 2.0 merges files from before and after an ADD COLUMN; DuckDB 1.5 keeps them apart."""
+
+    def test_merges_across_the_alter_are_no_damage(self):
+        server = self.enterContext(Server())
+        shell = server.attach()
+        shell.sql(LOADED + "ALTER TABLE t ADD n INT DEFAULT 7;")
+        for change, total in (("", 280), ("INSERT INTO t SELECT range, 'v' || range, 1 FROM range(40, 60);", 300),
+                              ("ALTER TABLE t RENAME i TO id; DELETE FROM t WHERE id < 39;", 27)):
+            shell.sql(change + "CHECKPOINT")
+            self.assertEqual(shell.sql("SELECT sum(n)::INT FROM t"), [(total,)])
+            server.varve("verify", "--read-files")
+
+    def test_only_an_export_for_duckdb_15_switches_compaction_off(self):
+        server = self.enterContext(Server())
+        server.attach().sql(LOADED + "ALTER TABLE t ADD n INT; INSERT INTO t SELECT range, 'v', 1 FROM range(20);"
+                            + COMPACT)
+        for flags, is_hidden in ([], False), (["--ducklake-version=1.0"], client_version() >= (2, 0)):
+            exported = server.run("export", "--history", f"--to=csv:{server.folder}/export{len(flags)}", *flags)
+            self.assertEqual("hidden-column" in exported.stderr, is_hidden, flags)
+
+
 class EarlierReleaseTest(unittest.TestCase):
     def test_a_hidden_column_is_reported_and_its_compaction_refused(self):
         server = self.enterContext(Server("--guard=off"))
-        with contextlib.closing(server.attach()) as shell:
+        # In a lake of DuckLake 1.1, DuckDB 2.0 would merge these files with the table's latest columns.
+        with contextlib.closing(server.attach("lake", "DUCKLAKE_VERSION '1.0'")) as shell:
             shell.sql(LOADED + DROP)
         server.varve("restore", "t", "--to=3")
         with contextlib.closing(psycopg2.connect(server.conninfo())) as connection, connection:

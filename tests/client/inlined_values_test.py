@@ -3,7 +3,7 @@
 import shutil
 import unittest
 
-from harness import CommandError, DuckDb, Server
+from harness import CommandError, Server, client_version
 
 ALL_TYPES = """bool tinyint smallint int bigint hugeint uhugeint utinyint usmallint uint ubigint date time timestamp
     timestamp_s timestamp_ms timestamp_ns time_tz timestamp_tz float double dec_4_1 dec_9_4 dec_18_6 dec38_10 uuid
@@ -29,6 +29,13 @@ def sources():
     for name, texts in EDGE_VALUES.items():
         rows = ", ".join(f"('{text}'::{name})" for text in texts)
         queries["edge_" + name.split("(")[0].lower()] = f"FROM (VALUES {rows}) t(v)"
+    if client_version() >= (2, 0):
+        # It refuses to inline an interval with a negative part, which it could not flush.
+        queries["edge_interval"] = "SELECT '9223372036854775807 us'::INTERVAL AS v"
+        # It lets the catalog cast inlined dates and times, so they end where those of PostgreSQL do.
+        for name, kind, last in (("date", "DATE", "5874897-12-31"), ("timestamp", "TIMESTAMP", "294246-12-31"),
+                                 ("timestamp_tz", "TIMESTAMPTZ", "294246-12-31")):
+            queries[f"extreme_{name}"] = f"SELECT unnest(['4713-01-01 (BC)', '{last}', NULL])::{kind} AS v"
     return queries
 
 
@@ -71,18 +78,16 @@ class InlinedValuesTest(unittest.TestCase):
         self.check_through_maintenance(tables)
 
     def test_columns_declared_by_another_client(self):
-        other = DuckDb()
-        self.addCleanup(other.close)
-        other.sql(f"ATTACH '{self.server.conninfo()}' AS catalog (TYPE postgres)")
         cases = [("VARCHAR", "varchar", r"C:\temp\101"), ("VARCHAR", "text", r"\x41"), ("JSON", "jsonb", r'"\\"'),
                  ("DATE", "date", "2020-02-29"), ("TIMESTAMP", "timestamp", "1969-12-31 23:59:59.5"),
                  ("TIMESTAMPTZ", "timestamptz", "2020-01-01 00:00:00+05:45"), ("HUGEINT", "numeric", "12345")]
+        if client_version() >= (2, 0):  # It cannot flush a text that is not stored as bytea, on PostgreSQL either.
+            cases = [case for case in cases if case[0] not in ("VARCHAR", "JSON")]
         tables = {}
         for number, (lake_type, declared, text) in enumerate(cases, 1):
             table, inlined = f"as_{declared}", f"ducklake_inlined_data_{number}_{number}"
             self.duck.sql(f"CREATE TABLE {table} (v {lake_type}); INSERT INTO {table} VALUES (NULL)")
-            other.sql(f"""CALL postgres_execute('catalog', $$ALTER TABLE {inlined} DROP v, ADD v {declared};
-                          UPDATE {inlined} SET v = '{text}'$$)""")
+            self.server.sql(f"ALTER TABLE {inlined} DROP v, ADD v {declared}; UPDATE {inlined} SET v = '{text}'")
             self.server.attach().sql(f"INSERT INTO {table} VALUES ('{text}')")
             tables[table] = f"SELECT '{text}'::{lake_type} AS v FROM range(2)"
         self.duck = self.server.attach()

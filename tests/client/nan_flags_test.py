@@ -2,8 +2,9 @@
 
 import unittest
 
-from harness import BucketServer, Server
+from harness import BucketServer, Server, client_version
 
+IS_DUCKDB_15 = client_version() < (2, 0)
 ROWS = 130_000  # two row groups
 NAN = "'nan'::DOUBLE"
 
@@ -34,10 +35,10 @@ class LakeTest(unittest.TestCase):
 
 
 class FooterTest(LakeTest):
-    def test_duckdb_deletes_the_nan_without_the_correction(self):
+    def test_only_duckdb_15_deletes_the_nan_without_the_correction(self):
         self.start(server=Server(environment={"VARVE_TEST_DISABLE_STEP": "nan-flags"}))
         self.duck.sql(f"CREATE TABLE t AS {rows()}; DELETE FROM t WHERE x < 1000")
-        self.assertEqual(self.duck.sql("FROM t"), [])
+        self.assertEqual(self.duck.sql("SELECT count(*) FROM t"), [(0 if IS_DUCKDB_15 else 1,)])
 
     def test_only_the_column_with_a_nan_is_flagged(self):
         for options in (), ("ENCRYPTED",):
@@ -101,8 +102,8 @@ class VariantTest(LakeTest):
     def test_heal_repairs_what_another_catalog_has_stored(self):
         self.start(server=Server("--guard=off"))
         self.duck.sql(f"CREATE TABLE t AS SELECT x::VARIANT AS v FROM ({rows()})")
-        self.assertEqual(self.duck.sql("SELECT count(*) FROM t WHERE v::DOUBLE > 1000"), [(0,)])
-        self.assertIn("rule out NaNs", self.server.varve("verify"))
+        self.assertEqual(self.duck.sql("SELECT count(*) FROM t WHERE v::DOUBLE > 1000"), [(0 if IS_DUCKDB_15 else 1,)])
+        self.assertEqual("rule out NaNs" in self.server.varve("verify"), IS_DUCKDB_15)
         self.server.varve("heal")
         self.assert_finds_the_nan(column="v::DOUBLE")
 
@@ -112,8 +113,11 @@ class UnreadableFooterTest(LakeTest):
         self.duck.sql(f"CREATE TABLE t AS {rows(60_000, nan_at=-1)}")
         self.assertEqual(self.flagged(), set())
         self.duck.sql(f"INSERT INTO t {rows()}")
-        self.assertEqual(self.flagged(), {"x", "y", "z"})
-        self.assertRegex(self.server.log(), f"contains_nan = true.*{cause}")
+        if IS_DUCKDB_15:
+            self.assertEqual(self.flagged(), {"x", "y", "z"})
+            self.assertRegex(self.server.log(), f"contains_nan = true.*{cause}")
+        else:  # Its flags are right, so the server needs no footer.
+            self.assertEqual(self.flagged(), {"x"})
         self.assert_finds_the_nan()
 
     def test_a_server_without_the_bucket(self):

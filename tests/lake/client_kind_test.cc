@@ -9,7 +9,7 @@ namespace varve {
 namespace {
 
 constexpr std::string_view kBeginOfDuckDb = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ";
-constexpr std::string_view kSetOfDuckDb20 = "SET LOCAL extra_float_digits = 3";
+constexpr std::string_view kSetOfDuckDb20 = "\nSET LOCAL extra_float_digits = 3";
 constexpr std::string_view kSnapshotAtNow =
     R"(INSERT INTO "public".ducklake_snapshot VALUES (7, NOW(), 1, 2, 3))";
 constexpr std::string_view kSnapshotAtClock =
