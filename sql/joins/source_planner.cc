@@ -156,7 +156,9 @@ JoinScope SourcePlanner::AddItem(const PgQuery__Node& node, Role role) {
     name = TextOf(node.range_var->relname);
     alias = node.range_var->alias;
   } else if (node.node_case == PG_QUERY__NODE__NODE_RANGE_SUBSELECT &&
-             !node.range_subselect->lateral) {
+             (!node.range_subselect->lateral || wants_complete_plan_)) {
+    // LATERAL means nothing unless the subquery refers to the items before it. Those are not in its
+    // scope here, so such a reference makes the plan incomplete.
     scope = AddSelection(*node.range_subselect->subquery, role);
     alias = node.range_subselect->alias;
   } else {

@@ -8,7 +8,7 @@ import psycopg2
 
 from tests.admin.fixture import ROOT
 from tests.client.harness import CommandError, Server, varve
-from tests.server.effects.fixture import ServerTest
+from tests.server.effects.fixture import ComparedTest, ServerTest
 
 LISTING = "SELECT data_file_id, path, row_id_start, record_count FROM ducklake_data_file WHERE table_id = 1 AND "
 LISTED_BY_PG_TABLES = ("SELECT 1 FROM pg_catalog.pg_tables "
@@ -41,9 +41,11 @@ class ExpiredDeletesTest(ServerTest):
     def test_the_client_is_refused_however_it_asks(self):
         duck = self.server.attach(self.database)
         for snapshot in 2, 3:
-            duck.sql(f"SET VARIABLE at{snapshot} = (SELECT snapshot_time FROM snapshots() WHERE snapshot_id = {snapshot})")
+            duck.sql(f"SET VARIABLE at{snapshot} = "
+                     f"(SELECT snapshot_time FROM snapshots() WHERE snapshot_id = {snapshot})")
         for function in "table_changes", "table_deletions":
-            for bounds in "2, 2", "2, 4", "getvariable('at2'), getvariable('at2')", "getvariable('at2'), getvariable('at3')":
+            for bounds in ["2, 2", "2, 4", "getvariable('at2'), getvariable('at2')",
+                           "getvariable('at2'), getvariable('at3')"]:
                 with self.subTest(function=function, bounds=bounds):
                     self.assertRaisesRegex(CommandError, "snapshot 2 has deleted have expired",
                                            duck.sql, f"SELECT count(*) FROM {function}('t', {bounds})")
@@ -52,13 +54,46 @@ class ExpiredDeletesTest(ServerTest):
 
     def test_other_reads_of_those_files_are_answered(self):
         ended = "FROM ducklake_data_file WHERE table_id = 1 AND end_snapshot IN (2, 4)"
-        for query in [LISTING + "end_snapshot = 4", LISTING + "end_snapshot BETWEEN 3 AND 4", LISTING + "end_snapshot > 1",
+        for query in [LISTING + "end_snapshot = 4", LISTING + "end_snapshot BETWEEN 3 AND 4",
+                      LISTING + "end_snapshot > 1",
                       LISTING + "begin_snapshot <= 3 AND (end_snapshot IS NULL OR end_snapshot > 3)",
                       f"SELECT count(*) {ended}", f"SELECT path {ended}", f"SELECT * {ended}"]:
             with self.subTest(query):
                 rows = self.sql(query)
                 self.assertIsInstance(rows, list, self.sql.error)
                 self.assertEqual(len(rows), 1)
+
+
+class PlansTest(ComparedTest):
+    def test_a_lateral_subquery_may_or_may_not_refer_to_earlier_items(self):
+        """DuckDB 2.0 lists the files of table_insertions with one that does not, and that has a native plan."""
+        self.same("CREATE TABLE ducklake_inlined_delete_1 (file_id int8, row_id int8, begin_snapshot int8);"
+                  "INSERT INTO ducklake_inlined_delete_1 VALUES (1, 2, 0), (2, 3, 0), (2, 7, 0);"
+                  "CREATE TABLE ducklake_inlined_delete_2 (LIKE ducklake_inlined_delete_1);"
+                  "INSERT INTO ducklake_inlined_delete_2 VALUES (1, 1, 0), (2, 5, 0), (3, 0, 0)")
+        for inner, is_native in [("* FROM {} WHERE row_id > 2", True), ("* FROM {} WHERE file_id > 1", True),
+                                 ("* FROM {} WHERE row_id > x", False), ("* FROM {} WHERE row_id > a.x", False),
+                                 ("file_id, x AS row_id FROM {}", False),
+                                 ("* FROM {0} WHERE row_id > (SELECT min(row_id) FROM {0} WHERE row_id > x)", False)]:
+            query = ("SELECT a.file_id, b.row_id FROM ducklake_inlined_delete_2 AS a (file_id, x) LEFT JOIN LATERAL "
+                     f"(SELECT {inner.format('ducklake_inlined_delete_1')}) AS b "
+                     "ON b.file_id = a.file_id ORDER BY 1, 2")
+            self.same(query)
+            self.assertEqual("DuckDB" not in str(self.sql(f"EXPLAIN {query}")), is_native, query)
+
+
+class LargeFlushTest(ServerTest):
+    def test_rows_that_a_later_commit_has_deleted_stay_if_the_statement_spares_them(self):
+        with contextlib.closing(self.server.attach(self.database, "DATA_INLINING_ROW_LIMIT 5000")) as duck:
+            duck.sql("CREATE TABLE t (i INT); INSERT INTO t FROM range(2000); DELETE FROM t WHERE i = 7")
+        ((table,),) = self.sql("SELECT table_name FROM ducklake_inlined_data_tables")
+        _, begin, end, _ = (name for name, in self.sql(
+            f"SELECT attname FROM pg_attribute WHERE attrelid = '{table}'::regclass AND attnum > 0 ORDER BY attnum"))
+        for flushed, left in (2, [(7,)]), (3, []):
+            self.assertEqual(self.sql(f"""BEGIN; INSERT INTO ducklake_snapshot VALUES (4, now(), 1, 2, 9);
+                DELETE FROM {table} WHERE {begin} <= {flushed} AND ({end} IS NULL OR {end} <= {flushed});
+                SELECT i FROM {table}"""), left)
+            self.sql("ROLLBACK")
 
 
 class InlinedTablesTest(unittest.TestCase):

@@ -6,13 +6,16 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor, wait
 from unittest import mock
 
+import psycopg2
+
 from tests.client.harness import Server, eventually, start_stand_in
 from tests.replication import s3_stand_in
 from tests.server.effects.fixture import ServerTest
 from tests.server.locks.clients import WAITS, Group
 
 BEGIN = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ"
-METADATA = "CREATE TABLE {}.ducklake_metadata (key varchar NOT NULL, value varchar NOT NULL, scope varchar, scope_id int8)"
+METADATA = """CREATE TABLE {}.ducklake_metadata (key varchar NOT NULL, value varchar NOT NULL, scope varchar,
+    scope_id int8)"""
 SCHEMAS = "SELECT nspname FROM pg_namespace WHERE nspname IN ('public', 'team') ORDER BY 1"
 LOCK = f"{BEGIN}; SET LOCAL lock_timeout = '100s'; LOCK TABLE ducklake_snapshot IN SHARE ROW EXCLUSIVE MODE"
 NEWEST = "SELECT max(snapshot_id) FROM ducklake_snapshot"
@@ -158,6 +161,19 @@ class SlowStoreTest(unittest.TestCase):
 
     def test_a_probe_waits_for_it(self):
         self.assertEqual(self.answer_during_commit(probe(1)), FOUND)
+
+    def test_a_probe_does_not_deny_a_commit_that_the_store_has_taken_without_saying_so(self):
+        def ask():
+            """Returns None if the probe fails, after which the client keeps its files."""
+            with contextlib.suppress(psycopg2.Error):
+                return self.server.sql(probe(1))
+
+        answer = s3_stand_in.Handler.answer
+        self.a(add_snapshot(1))
+        with mock.patch.object(s3_stand_in.Handler, "answer", lambda handler, *_: answer(handler, 403)):
+            self.assertNotEqual(self.a("COMMIT"), "COMMIT")
+            self.assertIsNone(ask())
+        self.assertEqual(eventually(ask), FOUND)
 
     def test_a_lock_of_the_snapshots_waits_for_it(self):
         self.assertEqual(self.answer_during_commit(f"{LOCK}; {NEWEST}"), [(1,)])
