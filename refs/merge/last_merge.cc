@@ -64,9 +64,21 @@ absl::StatusOr<LastMerge> FindLastMerge(const CatalogState& main, const std::str
 
 absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId after) {
   assert(after <= view.last_snapshot());
+  const CommitView lake(view.state());
+  std::string first;
+  AppendIntHandle(static_cast<int64_t>(after + 1), &first);
+  // An expiry keeps a snapshot's list of changes while a client may need it (conflict_history.h).
+  std::set<int64_t> retained;
+  const auto retain = [&](const VisitedRow& row) {
+    retained.insert(retained.end(), row.Key(0));
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(lake.ForEachRowInRange(CommitView::Side::kBefore, kSnapshot, first, "",
+                                               VersionSet::kLive, retain));
   LaterCommits commits;
   SnapshotId listed = 0;
   const auto add = [&](const VisitedRow& row) {
+    if (!retained.contains(row.Key(0))) return absl::OkStatus();
     const std::string_view text = row.Text("changes_made");
     const absl::StatusOr<std::vector<Action>> actions = ParseChangesMade(text);
     if (!actions.ok()) return absl::OkStatus();
@@ -77,10 +89,7 @@ absl::StatusOr<LaterCommits> LaterCommits::Read(const ReadView& view, SnapshotId
     }
     return absl::OkStatus();
   };
-  std::string first;
-  AppendIntHandle(static_cast<int64_t>(after + 1), &first);
-  VARVE_RETURN_IF_ERROR(CommitView(view.state())
-                            .ForEachRowInRange(CommitView::Side::kBefore, kSnapshotChanges, first,
+  VARVE_RETURN_IF_ERROR(lake.ForEachRowInRange(CommitView::Side::kBefore, kSnapshotChanges, first,
                                                "", VersionSet::kLive, add));
   commits.is_complete_ = listed == view.last_snapshot() - after;
   return commits;

@@ -2,7 +2,7 @@
 
 import itertools
 
-from harness import CommandError, Server
+from harness import CommandError, Server, client_version
 from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
 
 START = ("CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 100) + insert("t", 100, 100) + insert("t", 200, 3)
@@ -252,10 +252,11 @@ class UndoTest(MergeCase):
                        "INSERT INTO t SELECT '30 days' FROM range(30)")
             self.varve("tag", "create", "good")
             self.on("m", COMPACT)
-            self.assertEqual(len(self.on("m", counts)), 1)
+            self.assertEqual(len(self.on("m", counts)), 2 if client_version() >= (2, 0) else 1)  # 2.0 keeps both.
             self.on("m", later or counts)
-            self.assertRaisesRegex(CommandError, "cannot be compared", self.varve, "restore", target, "--to-tag=good",
-                                   "--metadata-only")
+            if client_version() < (2, 0):
+                self.assertRaisesRegex(CommandError, "cannot be compared", self.varve, "restore", target,
+                                       "--to-tag=good", "--metadata-only")
             self.varve("restore", target, "--to-tag=good")
             self.assertEqual(self.on("m", counts), [("1 month", 30), ("30 days", 30)])
             self.varve("verify", "--read-files")
@@ -316,6 +317,20 @@ class UndoTest(MergeCase):
         self.varve("undrop", "t")
         self.on("m", MISTAKES["insert"] + "DROP TABLE t")
         self.assertRaisesRegex(CommandError, "dropped again", self.varve, "unmerge", "b")
+
+    def test_an_unmerge_takes_a_snapshot_for_expired_although_an_open_transaction_keeps_its_changes(self):
+        self.diverge("", "DELETE FROM t WHERE i = 21", START)
+        reader = self.server.attach(self.lake)
+        reader.sql("BEGIN; FROM t LIMIT 1")
+        self.varve("merge", "b")
+        self.varve("restore", "t", f"--to={self.fork}")
+        restored = self.head("m")
+        self.on("m", "DELETE FROM t WHERE i = 21")
+        self.varve("expire", restored)
+        kept = f"SELECT snapshot_id FROM ducklake_snapshot_changes WHERE snapshot_id = {restored}"
+        self.assertEqual(self.server.sql(kept, self.lake), [(restored,)])
+        self.assertRaisesRegex(CommandError, "may have been restored, and deleted again", self.varve, "unmerge", "b")
+        reader.close()
 
     def test_an_unmerge_names_a_dropped_table_that_it_leaves(self):
         self.diverge("", MISTAKES["delete"], START)
