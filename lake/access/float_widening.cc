@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cassert>
 #include <cmath>
+#include <string>
 #include <string_view>
 
 #include "absl/strings/numbers.h"
@@ -21,12 +22,12 @@ struct BoundColumns {
 constexpr BoundColumns kBoundColumns[] = {{"min_value", "min_is_exact", true},
                                           {"max_value", "max_is_exact", false}};
 
-// An unknown or looser bound is true too, unless it claims to be exact.
+// A looser bound is true too, unless it claims to be exact. An unknown one claims nothing.
 bool StaysTrue(const VisitedRow& before, const VisitedRow& after, const BoundColumns& bound) {
   const bool claims_exact = after.Value(bound.is_exact) == Datum::Bool(true);
   if (claims_exact && before.Value(bound.is_exact) != Datum::Bool(true)) return false;
   if (after.Value(bound.value) == before.Value(bound.value)) return true;
-  if (after.Value(bound.value).is_null()) return !claims_exact;
+  if (after.Value(bound.value).is_null()) return true;
   float narrow = 0;
   double wide = 0;
   if (!absl::SimpleAtof(ToAbsl(before.Text(bound.value)), &narrow) ||
@@ -55,28 +56,42 @@ absl::StatusOr<bool> FloatWidening::Explains(const VisitedRow& before, const Vis
   for (const BoundColumns& bound : kBoundColumns) {
     if (!StaysTrue(before, after, bound)) return false;
   }
-  return IsWidened(before.Int("table_id"), before.Int("column_id"));
+  VARVE_ASSIGN_OR_RETURN(const TypeChange change,
+                         ChangeOf(before.Int("table_id"), before.Int("column_id")));
+  const bool is_erased = after.Value("min_value").is_null() && after.Value("max_value").is_null();
+  return change == TypeChange::kFloatToDouble || (change == TypeChange::kOther && is_erased);
 }
 
-absl::StatusOr<bool> FloatWidening::IsWidened(int64_t table, int64_t column) {
-  if (const auto known = is_widened_.find({table, column}); known != is_widened_.end()) {
+absl::StatusOr<FloatWidening::TypeChange> FloatWidening::ChangeOf(int64_t table, int64_t column) {
+  if (!commit_.adds_snapshot()) return TypeChange::kNone;
+  if (const auto known = changes_.find({table, column}); known != changes_.end()) {
     return known->second;
   }
-  const auto has_type = [](const VisitedRow& row, TypeKind kind) {
-    return TypeOfColumn(row.Text("column_type")).kind() == kind;
+  std::string old_type;
+  const auto read_old = [&](const VisitedRow& row) {
+    old_type = row.Text("column_type");
+    return absl::OkStatus();
   };
+  VARVE_RETURN_IF_ERROR(commit_.ForEachRow(CommitView::Side::kBefore, kColumn, {table, column},
+                                           VersionSet::kLive, read_old));
   const SnapshotId last = commit_.last_snapshot(CommitView::Side::kBefore);
-  VARVE_ASSIGN_OR_RETURN(
-      const bool was_float,
-      commit_.AnyRow(CommitView::Side::kBefore, kColumn, {table, column}, VersionSet::kLive,
-                     [&](const VisitedRow& row) { return has_type(row, TypeKind::kFloat32); }));
-  VARVE_ASSIGN_OR_RETURN(const bool becomes_double,
-                         commit_.AnyRow(CommitView::Side::kAfter, kColumn, {table, column},
-                                        VersionSet::kBoth, [&](const VisitedRow& row) {
-                                          return row.begin() > last && row.begin() < row.end() &&
-                                                 has_type(row, TypeKind::kFloat64);
-                                        }));
-  return is_widened_[{table, column}] = commit_.adds_snapshot() && was_float && becomes_double;
+  TypeChange change = TypeChange::kNone;
+  const auto read_new = [&](const VisitedRow& row) {
+    const std::string_view type = row.Text("column_type");
+    if (row.begin() <= last || row.begin() >= row.end() || old_type.empty() || type == old_type) {
+      return absl::OkStatus();
+    }
+    if (TypeOfColumn(old_type).kind() == TypeKind::kFloat32 &&
+        TypeOfColumn(type).kind() == TypeKind::kFloat64) {
+      change = TypeChange::kFloatToDouble;
+    } else if (change == TypeChange::kNone) {
+      change = TypeChange::kOther;
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(commit_.ForEachRow(CommitView::Side::kAfter, kColumn, {table, column},
+                                           VersionSet::kBoth, read_new));
+  return changes_[{table, column}] = change;
 }
 
 }  // namespace varve

@@ -2,6 +2,8 @@
 //
 // Bounds are texts, and the text of a float is not that of the double it becomes. So a client that
 // changes a column from FLOAT to DOUBLE rewrites the bounds of the column's files in place.
+// DuckDB 2.0 erases them instead if they may not convert exactly, and also erases those of added
+// files when a timestamp becomes finer.
 //
 // Thread-safety: one thread. Ownership: borrows the view.
 #pragma once
@@ -19,15 +21,18 @@ class FloatWidening {
  public:
   explicit FloatWidening(const CommitView* commit) : commit_(*commit) {}
 
-  // Whether the commit widens the row's column, and the update changes only the bounds, such that
-  // they still hold for every value that they held for. Requires: ducklake_file_column_stats.
+  // Whether the update changes only the bounds, such that they still hold for every value that they
+  // held for, and the commit widens the row's column. To erase both bounds, any change of the type
+  // suffices. Requires: ducklake_file_column_stats.
   absl::StatusOr<bool> Explains(const VisitedRow& before, const VisitedRow& after);
 
  private:
-  absl::StatusOr<bool> IsWidened(int64_t table, int64_t column);
+  enum class TypeChange : uint8_t { kNone, kFloatToDouble, kOther };
+
+  absl::StatusOr<TypeChange> ChangeOf(int64_t table, int64_t column);
 
   const CommitView& commit_;
-  std::map<std::pair<int64_t, int64_t>, bool> is_widened_;  // by table and column
+  std::map<std::pair<int64_t, int64_t>, TypeChange> changes_;  // by table and column
 };
 
 }  // namespace varve

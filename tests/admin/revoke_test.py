@@ -166,6 +166,13 @@ class FloatWideningTest(DefinitionsTest):
         self.assertEqual(self.commit(self.EXACT, alter=""), DENIED)
         self.assertEqual(self.commit(self.EXACT), [])
 
+    def test_a_writer_erases_bounds_only_with_a_change_of_the_type(self):
+        self.admin("GRANT writer ON DATABASE lake TO ci")
+        erased, retype = "min_value = NULL, max_value = NULL", self.WIDEN.replace("float64", "varchar")
+        self.assertEqual(self.commit(erased, alter=self.WIDEN.replace("float64", "float32")), DENIED)
+        self.assertEqual(self.commit(self.EXACT, alter=retype), DENIED)
+        self.assertEqual(self.commit(erased, alter=retype), [])
+
     def test_it_needs_no_privilege_on_rows(self):
         self.admin("GRANT SELECT, UPDATE ON sales.t TO ci")
         self.assertEqual(self.commit(self.EXACT), DENIED)

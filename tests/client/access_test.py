@@ -57,6 +57,16 @@ class AccessTest(unittest.TestCase):
     def assert_rows(self, shell, table, rows):
         self.assertEqual(shell.sql(f"SELECT count(DISTINCT id) FROM {table}"), [(rows,)])
 
+    def test_a_writer_widens_columns_whose_bounds_the_client_erases(self):
+        writer, added = self.user("loader", "writer"), self.server.folder / "added.parquet"
+        writer.sql(f"""CREATE TABLE t (id BIGINT, moment TIMESTAMP_MS); ALTER TABLE t ADD x FLOAT DEFAULT 0.3;
+            COPY (SELECT range AS id, TIMESTAMP_MS '2020-01-01' AS moment, 0.3::FLOAT AS x FROM range(100))
+              TO '{added}';
+            CALL ducklake_add_data_files('lake', 't', '{added}'); INSERT INTO t FROM t""")
+        writer.sql("ALTER TABLE t ALTER x TYPE DOUBLE")
+        writer.sql("ALTER TABLE t ALTER moment TYPE TIMESTAMP")
+        self.assertEqual(writer.sql("SELECT count(*) FROM t WHERE x > 0.25 AND moment = '2020-01-01'"), [(200,)])
+
     def test_a_table_that_is_revoked_from_an_attached_client_is_refused(self):
         self.fill().sql("CREATE TABLE sales.files AS SELECT range AS id FROM range(100)")
         shell = self.user("u", "ALL ON sales.orders, sales.files, sales.events")
