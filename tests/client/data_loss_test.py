@@ -161,6 +161,9 @@ class DataLossTest(unittest.TestCase):
                 row_id BIGINT, begin_snapshot BIGINT, end_snapshot BIGINT, i VARCHAR);
             INSERT INTO ducklake_inlined_data_tables VALUES (1, 'ducklake_inlined_data_1_1', 1);
             INSERT INTO ducklake_inlined_data_1_1 VALUES {rows}""")
+        if client_version() >= (2, 0):  # It takes the column for a BYTEA, as on PostgreSQL, until it has converted it.
+            self.assertRaisesRegex(CommandError, r"decode\(VARCHAR\)", self.expect_values, texts)
+            self.server.attach("lake", "AUTOMATIC_MIGRATION")
         self.expect_values(texts)
 
     def test_column_named_ctid(self):

@@ -275,4 +275,4 @@ class ExportTest(unittest.TestCase):
         self.export()
         self.duck.sql("INSERT INTO exported.t VALUES (3, 3); UPDATE exported.t SET xmin = 4 WHERE i = 2")
         self.assertEqual(self.duck.sql("FROM exported.t ORDER BY i"), [(2, 4), (3, 3)])
-        self.assert_checkpoint_keeps([2, 3, 4])
+        self.assert_checkpoint_keeps([2, 3, 4] if client_version() < (2, 0) else [2, 3])

@@ -4,6 +4,7 @@ import os
 import random
 import unittest
 
+from harness import client_version
 from pairs.arena import Arena
 from pairs.known import DAMAGING, DAMAGING_AFTER_EXPIRY, HARMLESS_BUT_REFUSED, both_ways, listed, pairs
 from pairs.operations import ALL_PAIRS, LAYOUTS
@@ -35,13 +36,15 @@ class PairMatrixTest(unittest.TestCase):
             for pair in (*both_ways("delete_few", "delete_whole_file"), *pairs("flush", "create_table rename_table")):
                 with self.subTest(pair):
                     outcome = arena.run(pair)
-                    self.assertEqual(outcome.verdict, "committed", str(outcome))
+                    is_given_up = "delete_few" in pair and client_version() >= (2, 0)  # It sees a conflict itself.
+                    self.assertEqual(outcome.verdict, "refused" if is_given_up else "committed", str(outcome))
 
     def test_those_pairs_are_refused_without_their_correction(self):
         for step, group in (("redundant-deletes", both_ways("delete_few", "delete_whole_file")),
                             ("whole-flush", pairs("flush", "create_table rename_table"))):
             with self.subTest(step), Arena(environment={"VARVE_TEST_DISABLE_STEP": step}) as arena:
-                self.assertTrue(any(arena.run(pair).is_refused_by_guard for pair in group))
+                is_refused = any(arena.run(pair).is_refused_by_guard for pair in group)
+                self.assertEqual(is_refused, client_version() < (2, 0))  # DuckDB 2.0 needs neither correction.
 
     def test_the_pairs_listed_as_harmless_are_so(self):
         with Arena(guard="off") as arena:
@@ -54,12 +57,16 @@ class PairMatrixTest(unittest.TestCase):
         with Arena(guard="off") as arena:
             for rule, group in DAMAGING.items():
                 outcomes = [arena.run(pair) for pair in (group if SAMPLE == "all" else group[:2])]
-                # A newer client may refuse some pairs by itself.
-                for outcome in (outcome for outcome in outcomes if not outcome.refusal):
+                for outcome in outcomes:
                     with self.subTest(outcome.pair):
-                        self.assertTrue(outcome.is_harmful)
-                        self.assertIn(rule, outcome.rules or [None])
-            self.assertRegex(arena.run("update_few/merge_files").damage, "^1 surplus rows")
+                        if client_version() >= (2, 0):  # It gives up, or commits the right rows.
+                            self.assertEqual(outcome.damage, "")
+                            self.assertNotIn(rule, outcome.rules)
+                        elif not outcome.refusal:
+                            self.assertTrue(outcome.is_harmful)
+                            self.assertIn(rule, outcome.rules or [None])
+            damage = arena.run("update_few/merge_files").damage
+            self.assertRegex(damage, "^$" if client_version() >= (2, 0) else "^1 surplus rows")
 
 
 if __name__ == "__main__":

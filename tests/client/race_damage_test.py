@@ -1,14 +1,29 @@
 """verify finds what races of real clients leave without the guard, and DuckDB reads the right rows after heal."""
 
+import functools
 import re
 import unittest
 
-from harness import CommandError
+from harness import CommandError, client_version
 from pairs.arena import Arena
 from pairs.operations import FIRST, RIVALS, START, TABLE
 
 # Without the guard, ordinary statements leave these.
 STATISTICS = {"past-outside-bounds", "bounds-of-former-type"}
+
+
+def needs_damage_of(*pairs):
+    """Marks a test that repairs what DuckDB 1.5 does in these races. With 2.0, it checks that they do no damage."""
+    def decorate(repair):
+        @functools.wraps(repair)
+        def test(self):
+            if client_version() < (2, 0):
+                return repair(self)
+            for pair in pairs:
+                outcome = self.arena.run(pair)
+                self.assertEqual((outcome.damage, set(outcome.rules) - STATISTICS), ("", set()), pair)
+        return test
+    return decorate
 
 
 class RaceDamageTest(unittest.TestCase):
@@ -42,6 +57,8 @@ class RaceDamageTest(unittest.TestCase):
         self.assertEqual(self.arena.damage_after_writing(), "")
         self.assertLessEqual(set(self.arena.broken_rules()), STATISTICS)
 
+    @needs_damage_of("flush/create_table", "rewrite_files/delete_few", "update_few/rewrite_files",
+                     "rename_table/add_column", "rename_table/rename_column")
     def test_heal_repairs_what_is_certain(self):
         for pair, rule in [("flush/create_table", "inlined-delete-repeated"),
                            ("rewrite_files/delete_few", "rewrite-missed-deletes"),
@@ -53,6 +70,7 @@ class RaceDamageTest(unittest.TestCase):
                 self.assertEqual({row["what"] for row in self.arena.report("heal")}, {"healed"})
                 self.assert_sound()
 
+    @needs_damage_of("rename_table/drop_column", "rename_table/retype_column")
     def test_a_renamed_table_with_stale_columns_takes_inserts_again(self):
         for rival in ("drop_column", "retype_column"):
             with self.subTest(rival):
@@ -61,6 +79,7 @@ class RaceDamageTest(unittest.TestCase):
                 self.arena.report("heal")
                 self.assert_sound()
 
+    @needs_damage_of("rename_table/drop_table")
     def test_a_table_that_was_renamed_after_its_drop_stays_dropped(self):
         self.assertIn("table-without-columns", self.arena.race("rename_table/drop_table").rules)
         self.arena.report("heal")
@@ -68,6 +87,7 @@ class RaceDamageTest(unittest.TestCase):
         self.assertEqual(self.arena.damage(reads_past=True), "")
         self.assert_sound()
 
+    @needs_damage_of("delete_few/merge_files", "merge_files/delete_few")
     def test_deletes_from_a_merged_file_must_be_made_again(self):
         for pair in ("delete_few/merge_files", "merge_files/delete_few"):
             with self.subTest(pair):
@@ -78,6 +98,7 @@ class RaceDamageTest(unittest.TestCase):
                 self.sql(f"DELETE FROM {TABLE} WHERE id = {FIRST[100]}")
                 self.assert_sound()
 
+    @needs_damage_of("update_few/merge_files")
     def test_the_old_version_of_an_updated_row_is_found_by_its_row_id(self):
         self.race("update_few/merge_files", "inlined-delete-without-file")
         self.choose(*self.choices())
@@ -86,6 +107,7 @@ class RaceDamageTest(unittest.TestCase):
         self.sql(f"DELETE FROM {TABLE} WHERE rowid = {row} AND snapshot_id = {min(snapshots)}")
         self.assert_sound()
 
+    @needs_damage_of("delete_again_own/delete_again_own")
     def test_of_two_delete_files_one_is_chosen_and_the_other_applied_again(self):
         for answer in ("older", "newer"):
             with self.subTest(answer):
@@ -97,11 +119,13 @@ class RaceDamageTest(unittest.TestCase):
                          f"(SELECT (file_path, pos) FROM '{path}')")
                 self.assert_sound()
 
+    @needs_damage_of("delete_few/delete_many")
     def test_a_flush_repairs_a_row_that_was_deleted_twice(self):
         self.race("delete_few/delete_many")
         self.sql("CALL ducklake_flush_inlined_data('lake')")
         self.assert_sound()
 
+    @needs_damage_of("set_not_null/insert_inlined", "set_not_null/insert_file")
     def test_nulls_are_allowed_or_deleted(self):
         for rival in ("insert_inlined", "insert_file"):
             with self.subTest(rival):

@@ -5,7 +5,7 @@ import random
 import re
 import unittest
 
-from harness import iceberg
+from harness import client_version, iceberg
 from history import concurrent
 from history.checks import Effort
 from history.runner import MIXES, SERVER_FLAGS, HistoryFailed, Tally, make_plan, run
@@ -15,6 +15,9 @@ HISTORIES = int(os.environ.get("VARVE_TEST_HISTORIES", 20))
 
 MISSING_FILE = "Cannot open file|file-missing"
 WRONG_ANSWER = "wrong (scan|filter|extremes)"
+
+# The other corrections exist for faults of DuckDB 1.5.
+NEEDED_BY_DUCKDB_2_0 = {"next-row-id", "initial-defaults", "replaced-files"}
 
 
 class RandomHistoryTest(unittest.TestCase):
@@ -52,12 +55,19 @@ class RandomHistoryTest(unittest.TestCase):
 
 
 class CorrectionTest(unittest.TestCase):
-    """Each test names the steps that need one correction of commits. Seeds vary their columns and rows."""
+    """Each test names the steps that need one correction of commits. Seeds vary their columns and rows.
+
+    If the client does not need the correction, the test checks that the first histories pass without it.
+    """
 
     def assert_fails_without(self, correction, symptom, steps, switch="VARVE_TEST_DISABLE_STEP", flags=SERVER_FLAGS):
         effort = Effort(sample=6)
-        for rng in map(random.Random, range(1, 30)):
-            plan = [(name, rng.getrandbits(32)) for name in steps.split()]
+        plans = [[(name, rng.getrandbits(32)) for name in steps.split()] for rng in map(random.Random, range(1, 30))]
+        if client_version() >= (2, 0) and correction not in NEEDED_BY_DUCKDB_2_0:
+            for plan in plans[:3]:
+                run(plan, Tally(), {switch: correction}, effort, flags)
+            return
+        for plan in plans:
             try:
                 run(plan, Tally(), {switch: correction}, effort, flags)
             except HistoryFailed as failure:

@@ -4,11 +4,12 @@ docs/wrong-answers.md lists them under the same names. ../client_faults_test.py 
 """
 
 import itertools
+import math
 import re
 from collections import Counter
 
 from harness import client_version
-from history import clients
+from history import clients, times
 from history.model import INLINING_LIMIT, KEY
 from history.values import NEGATIVE_ZERO, TYPES, has_twins, in_order, rank
 
@@ -41,6 +42,8 @@ LINES = {
     "equal-values-confused": ("1.5",),
     "bloom-filter-misses": ("1.5",),
     "blob-partition": ("1.5",),
+    "inlined-date-unreadable": ("2.0",),
+    "inlined-float-field-widened": ("1.5", "2.0"),
     # No history draws the statements that meet the remaining faults.
     "decimal-widened-twice": ("1.5", "2.0"),
     "flush-in-two-time-zones": ("1.5",),
@@ -49,9 +52,12 @@ LINES = {
     "own-rows-in-past": ("1.5",),
     "default-text-null": ("1.5",),
     "later-names-in-past": ("1.5",),
+    "flush-sorted-by-function": ("1.5",),
     "change-after-flush": ("1.5",),
     "not-null-on-added-column": ("1.5",),
 }
+
+EARLIEST_DATE = times.parse_moment("4713-01-01 (BC)")
 
 
 def release_has(version, fault):
@@ -91,6 +97,10 @@ def is_struct_between_inlined_inserts(change, earlier):
 
 def is_inlined_floats_widened(change, earlier):
     return any(column.type == "FLOAT" for column in widened(change)) and inlines(earlier)
+
+
+def is_inlined_float_field_widened(change, earlier):
+    return any(column.type == "FLOAT" and column.parent is not None for column in widened(change)) and inlines(earlier)
 
 
 def is_new_float_default_widened(change, earlier):
@@ -141,6 +151,7 @@ def spoils_change(change, earlier):
         "new-field-altered": is_new_field_altered,
         "default-lost-after-widening": is_default_lost_after_widening,
         "inlined-floats-widened": is_inlined_floats_widened,
+        "inlined-float-field-widened": is_inlined_float_field_widened,
         "new-float-default-widened": is_new_float_default_widened,
         "update-of-new-rows": is_update_of_new_rows,
         "write-after-reset-partitioning": is_write_after_reset_partitioning,
@@ -203,6 +214,12 @@ def spoils_equality(constant, confused):
     else:
         is_missed = rank(constant) == rank(NEGATIVE_ZERO) and rank(constant) in confused
     return has("bloom-filter-misses") and is_missed
+
+
+def inlinable(type_name, value):
+    """The value, or the earliest date of PostgreSQL in place of one that could not be read once it is inlined."""
+    is_too_early = type_name.startswith(("DATE", "TIMESTAMP")) and -math.inf < value < EARLIEST_DATE
+    return EARLIEST_DATE if is_too_early and has("inlined-date-unreadable") else value
 
 
 def spoils_partitions(column):

@@ -119,7 +119,7 @@ class Lake:
         world = self.world
         if column_id not in world.focus:
             world.focus[column_id] = world.palette.draw_focus(rng)
-        value = world.palette.draw(rng, type_name, world.focus[column_id])
+        value = client_faults.inlinable(type_name, world.palette.draw(rng, type_name, world.focus[column_id]))
         world.drawn[column_id].add(value)
         return value
 

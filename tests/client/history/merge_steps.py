@@ -46,7 +46,10 @@ class Merge:
         self.own = branch.model.states[branch.start + 1:]
         self.paths = last_paths([self.base, *self.own])
         self.touched = merging.touched([self.base, *self.own])
-        self.is_squashed = rng.random() < 0.25
+        # Where both sides have made the same change, the server is free to simplify the branch's history.
+        sides = self.base, self.main.model.now, branch.model.now
+        self.is_squashed = rng.random() < 0.25 or any(
+            merging.are_changed_alike(*(side.tables.get(i) for side in sides)) for i in self.touched)
         self.flags = ["--squash"] * self.is_squashed
         self.left_out: set[int] = set()
         if self.touched and rng.random() < 0.25:

@@ -29,13 +29,21 @@ def merge_tables(old: Table, ours: Table, theirs: Table) -> Table:
     return replace(theirs if shape_of(ours) == shape_of(old) else ours, schema=named.schema, name=named.name, rows=rows)
 
 
+def are_changed_alike(old: Table | None, ours: Table | None, theirs: Table | None) -> bool:
+    """Whether both sides have dropped the table, or given it the same new definition."""
+    if old is None or ours is None or theirs is None:
+        return old is not None and ours is theirs is None
+    return shape_of(old) != shape_of(ours) == shape_of(theirs)
+
+
 def tables_conflict(old: Table | None, ours: Table | None, theirs: Table | None) -> bool:
     if old in (ours, theirs):
         return False
+    is_alike = are_changed_alike(old, ours, theirs)
     if old is None or ours is None or theirs is None:
-        return True
-    return (old.path not in (ours.path, theirs.path) or shape_of(old) not in (shape_of(ours), shape_of(theirs))
-            or bool(changed_keys(old, ours) & changed_keys(old, theirs)))
+        return not is_alike
+    return (old.path not in (ours.path, theirs.path) or bool(changed_keys(old, ours) & changed_keys(old, theirs))
+            or not (is_alike or shape_of(old) in (shape_of(ours), shape_of(theirs))))
 
 
 def conflicts(base: State, main: State, branch: State) -> set:
