@@ -37,8 +37,8 @@ absl::StatusOr<std::set<int64_t>> FindUnknownBounds(const CommitView& lake, int6
                                                     const std::vector<int64_t>& unbounded) {
   VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
                          ReadColumnHistories(lake, kStoredSide, table));
-  const IsShownFunction is_shown = [](SnapshotInterval) { return true; };
-  TableCensus census(&lake, kStoredSide, table, &columns, &is_shown);
+  const StatisticsScope scope = {.is_shown = [](SnapshotInterval) { return true; }};
+  TableCensus census(&lake, kStoredSide, table, &columns, &scope);
   std::set<int64_t> unknown;
   std::set<int64_t> deciding;
   for (const int64_t id : unbounded) {

@@ -133,7 +133,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
   foreach(name committers failed_logins remote_backup
       access commits_in_doubt copy_out guard_conflicts guard_invariants limits random_definitions requests
       ref_access ref_failover refs routes served_directory shared_lakes unix_users duckdb_file other_layout typed_input
-      public_grants past statistics revoke merge_checks inlined_versions inlined_shape restore retention maintenance fold_types foreign_files https row_ids buckets undrop_changes
+      public_grants past statistics present_statistics revoke merge_checks inlined_versions inlined_shape restore retention maintenance fold_types foreign_files https row_ids buckets undrop_changes
       row_merge large_drop large_expiry large_table_guard pack_skipping pyiceberg)
     add_test(NAME tests/admin/${name}_test  # Debian installs psycopg2 for its own Python
       COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/admin/${name}_test.py")

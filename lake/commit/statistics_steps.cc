@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/row_changes.h"
+#include "lake/client/client_kind.h"
 #include "lake/guard/invariants.h"
 #include "lake/statistics/client_caches.h"
 #include "lake/statistics/statistics_owner.h"
@@ -41,7 +42,8 @@ StatisticsAuthor AuthorOf(const PendingCommit& pending) {
   if (pending.narrows_bounds) return StatisticsAuthor::kExpiry;
   if (origin == CommitOrigin::kClient) return StatisticsAuthor::kClient;
   if (origin == CommitOrigin::kLibrary) return StatisticsAuthor::kLibrary;
-  return origin == CommitOrigin::kMerge ? StatisticsAuthor::kBranch : StatisticsAuthor::kNobody;
+  if (origin == CommitOrigin::kFold) return StatisticsAuthor::kFold;
+  return origin == CommitOrigin::kMerge ? StatisticsAuthor::kBranch : StatisticsAuthor::kUndo;
 }
 
 absl::Status HealStatistics(const CommitView& lake, const IsShownFunction& is_shown,
@@ -103,7 +105,8 @@ absl::Status CorrectStatistics(const Catalog& catalog, const PendingCommit& pend
   }
 
   VARVE_ASSIGN_OR_RETURN(const auto corrections,
-                         KeepStatisticsTrue(catalog, commit, is_shown, AuthorOf(pending)));
+                         KeepStatisticsTrue(catalog, commit, is_shown, AuthorOf(pending),
+                                            pending.client == ClientKind::kDuckDb15));
   for (const StatisticsCorrection& correction : corrections) {
     if (IsSwitchedOff(StatementOf(correction))) continue;
     VARVE_RETURN_IF_ERROR(ApplyCorrection(correction, rows));

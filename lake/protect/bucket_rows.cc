@@ -37,12 +37,26 @@ std::optional<Datum> ValueAskedFor(const RelationSchema& relation, const ScanOpt
   return std::nullopt;
 }
 
-// The widest type whose values DuckDB hashes in the same way.
+// The widest type whose values DuckDB hashes in the same way (lake/bucket_hash.h). It hashes a
+// signed integer of up to 64 bits like the digits of a short decimal, and any other integer by its
+// text, like a long decimal.
 Type HashedAs(const Type& type) {
+  constexpr int kShortDigits = 18;
+  constexpr int kLongDigits = 38;
   switch (type.kind()) {
     case TypeKind::kInt8:
     case TypeKind::kInt16:
-    case TypeKind::kInt32: return TypeKind::kInt64;
+    case TypeKind::kInt32:
+    case TypeKind::kInt64: return Type::Decimal(kShortDigits, 0);
+    case TypeKind::kInt128:
+    case TypeKind::kUInt8:
+    case TypeKind::kUInt16:
+    case TypeKind::kUInt32:
+    case TypeKind::kUInt64:
+    case TypeKind::kUInt128: return Type::Decimal(kLongDigits, 0);
+    case TypeKind::kDecimal:
+      return Type::Decimal(type.precision() <= kShortDigits ? kShortDigits : kLongDigits,
+                           type.scale());
     case TypeKind::kFloat32: return TypeKind::kFloat64;
     default: return type;
   }

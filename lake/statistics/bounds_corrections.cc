@@ -84,23 +84,23 @@ StatisticsFault FaultOfOutliers(const ColumnHistory& column, const Row& statisti
 }
 
 // DuckDB 1.5 denies the NaNs of all row groups but the last, and the catalog cannot tell which.
-std::optional<std::string> VariantWithNans(const ColumnHistory& column, const Row& statistics) {
+std::optional<std::string> VariantWithNans(const ColumnValues& values, const Row& statistics) {
+  if (!values.scope().duckdb15_wrote || values.column().type() != "variant") return std::nullopt;
   const std::optional<std::string_view> fields = TextOrNullOf(statistics[column_stats::kExtra]);
-  return column.type() == "variant" && fields.has_value() ? AllowNansInVariant(*fields)
-                                                          : std::nullopt;
+  return fields.has_value() ? AllowNansInVariant(*fields) : std::nullopt;
 }
 
 std::vector<StatisticsFault> FaultsOfColumn(const ColumnValues& values, const Row& statistics) {
   const ColumnHistory& column = values.column();
   const PossibleValues allowed = AllowedBy(statistics, column.order());
   std::vector<StatisticsFault> faults;
-  if (!HasSoundBounds(statistics, allowed)) {
+  if (!HasSoundBounds(statistics, allowed, values.scope().duckdb15_reads)) {
     faults.push_back(FaultOfUnsoundBounds(column, statistics, allowed));
   }
   for (const auto& [evidence, outliers] : values.outliers()) {
     faults.push_back(FaultOfOutliers(column, statistics, allowed, evidence, outliers));
   }
-  if (VariantWithNans(column, statistics).has_value()) {
+  if (VariantWithNans(values, statistics).has_value()) {
     faults.push_back(FaultOfColumn(statistics, FaultKind::kUnstatedRowsOutside,
                                    StrCat("the statistics of column ", column.versions.back().name,
                                           " rule out NaNs, which its files may hold")));
@@ -117,7 +117,8 @@ std::vector<StatisticsFault> FaultsOfColumn(const ColumnValues& values, const Ro
   }
   for (StatisticsFault& fault : faults) {
     // Every writer compares bounds, so none can do with a text that is no value.
-    fault.misleads_readers &= column.decides_filters() || fault.kind == FaultKind::kBoundNotOfType;
+    fault.misleads_readers &= column.decides_filters() || column.answers_aggregates() ||
+                              fault.kind == FaultKind::kBoundNotOfType;
   }
   return faults;
 }
@@ -142,6 +143,10 @@ StatisticsFault FaultOfFileBounds(ColumnValues::WrongBounds::Cause cause,
                             column.type())};
 }
 
+bool HasExtremesOf(const PossibleValues& answers, const PossibleValues& values) {
+  return answers.HasBoundsOf(values) && answers.has_nans() == values.has_nans();
+}
+
 bool ComputesBounds(StatisticsAuthor author) {
   return author == StatisticsAuthor::kClient || author == StatisticsAuthor::kLibrary;
 }
@@ -150,7 +155,7 @@ bool IsRefusedByGuard(const ColumnValues& values, const Row& statistics) {
   const PossibleValues allowed = AllowedBy(statistics, values.retained().order());
   const auto live = values.outliers().find(Evidence::kLive);
   return (live != values.outliers().end() && !live->second.only_misread) ||
-         (!HasSoundBounds(statistics, allowed) &&
+         (!HasSoundBounds(statistics, allowed, values.scope().duckdb15_reads) &&
           FaultOfUnsoundBounds(values.column(), statistics, allowed).kind !=
               FaultKind::kLiveRowsOutside);
 }
@@ -162,16 +167,31 @@ void AllowGeometries(std::optional<std::string_view> geometries, Row* statistics
       UniteGeometries(TextOrNullOf((*statistics)[column_stats::kExtra]).value_or(""), *geometries));
 }
 
-// Inlined geometries and variants are not decoded here, so their statistics never narrow. Those of
-// variants cannot be combined either: they become unknown unless the client has only added to them.
-void KeepExtraStatistics(const ColumnHistory& column, const Row& before, bool is_append,
-                         Row* statistics) {
-  const Datum& old = before[column_stats::kExtra];
-  if (column.type() == "geometry") {
-    AllowGeometries(TextOrNullOf(old), statistics);
-  } else if (column.type() == "variant" && !is_append &&
-             (*statistics)[column_stats::kExtra] != old) {
-    statistics->Set(column_stats::kExtra, Datum());
+// DuckDB 1.5 takes a column without an extent for one without values, and 2.0 for one with any.
+bool HasUnknownExtent(const ColumnValues& values, const Row& statistics) {
+  return !values.scope().duckdb15_reads && statistics[column_stats::kExtra].is_null();
+}
+
+// The server cannot compute these statistics: it does not decode inlined geometries and variants,
+// and its own files state none. So it trusts a client whose statistics need only hold for the live
+// rows, and otherwise keeps them from narrowing. Those that cannot be combined become unknown.
+void KeepExtraStatistics(const ColumnValues& values, const TableChange& change,
+                         StatisticsAuthor author, const Row& before, Row* statistics) {
+  using column_stats::kExtra;
+  const ColumnHistory& column = values.column();
+  if (column.type() != "geometry" && column.type() != "variant") return;
+  if (!values.scope().duckdb15_reads) {
+    if (author == StatisticsAuthor::kClient) return;
+    const bool brings_back_rows = author == StatisticsAuthor::kUndo &&
+                                  (change.new_rows > 0 || change.unsettled.contains(column.id));
+    if (brings_back_rows) statistics->Set(kExtra, Datum());
+  }
+  const bool is_append = ComputesBounds(author) && !change.removes_files;
+  if (column.type() == "geometry" && !HasUnknownExtent(values, before) &&
+      !HasUnknownExtent(values, *statistics)) {
+    AllowGeometries(TextOrNullOf(before[kExtra]), statistics);
+  } else if (!is_append && (*statistics)[kExtra] != before[kExtra]) {
+    statistics->Set(kExtra, Datum());
   }
 }
 
@@ -189,9 +209,9 @@ absl::Status TableCorrector::Scan(const std::set<int64_t>& columns) {
     const ColumnHistory& column = columns_.at(id);
     if (scanned_.contains(id) || IsNestedType(column.type())) continue;
     if (const auto row = stored_.columns.find(id); row != stored_.columns.end()) {
-      values.try_emplace(id, &column, &is_shown_, AllowedBy(row->second, column.order()));
+      values.try_emplace(id, &column, &scope_, AllowedBy(row->second, column.order()));
     } else {
-      values.try_emplace(id, &column, &is_shown_);
+      values.try_emplace(id, &column, &scope_);
     }
   }
   VARVE_RETURN_IF_ERROR(census_.Collect(&values));
@@ -200,11 +220,14 @@ absl::Status TableCorrector::Scan(const std::set<int64_t>& columns) {
   return absl::OkStatus();
 }
 
-// The bounds of their files hold as they are, and the table's row must go whatever the values.
-void TableCorrector::SettleWidenedColumns(const TableChange& change) {
+// The bounds of their files hold as they are. So does the table's row, unless it must go for the
+// sake of DuckDB 1.5, whatever the values.
+std::set<int64_t> TableCorrector::SettleWidenedColumns(const TableChange& change,
+                                                       StatisticsAuthor author) {
+  std::set<int64_t> unsettled = change.unsettled;
   if (lake_.Changes(kDataFile) || lake_.Changes(kFileColumnStats) ||
       IsSwitchedOff("widened-columns"))
-    return;
+    return unsettled;
   for (const int64_t id : change.retyped) {
     const ColumnHistory& column = columns_.at(id);
     const auto keeps_bounds = [&](const ColumnHistory::Version& version) {
@@ -212,15 +235,19 @@ void TableCorrector::SettleWidenedColumns(const TableChange& change) {
     };
     if (IsNestedType(column.type()) || !std::ranges::all_of(column.versions, keeps_bounds))
       continue;
-    ColumnValues values(&column, &is_shown_, PossibleValues(column.order()));
+    ColumnValues values(&column, &scope_, PossibleValues(column.order()));
     values.Finish();
     if (values.forbids_statistics()) scanned_.emplace(id, std::move(values));
+    // Other authors may also bring back a dropped column, whose rows then count again.
+    if (!scope_.duckdb15_reads && ComputesBounds(author)) unsettled.erase(id);
   }
+  return unsettled;
 }
 
-std::set<int64_t> TableCorrector::ColumnsToScan(const TableChange& change,
+std::set<int64_t> TableCorrector::ColumnsToScan(std::set<int64_t> unsettled,
+                                                const TableChange& change,
                                                 const Stored& before) const {
-  std::set<int64_t> columns = change.unsettled;
+  std::set<int64_t> columns = std::move(unsettled);
   std::erase_if(columns, [&](int64_t id) { return !HasStatisticsToCheck(id); });
   for (const auto& [id, row] : stored_.columns) {
     const auto old = before.columns.find(id);
@@ -233,9 +260,9 @@ std::set<int64_t> TableCorrector::ColumnsToScan(const TableChange& change,
     // An append has no reason to narrow: its author has forgotten something.
     const bool may_narrow = change.removes_files || is_hand_edit_;
     const bool may_lose_bounds =
-        was_allowed.is_single_value() && columns_.at(id).was_retyped() &&
+        scope_.duckdb15_reads && was_allowed.is_single_value() && columns_.at(id).was_retyped() &&
         (!columns_.at(id).is_live() || !was_allowed.CoversValues(change.added.at(id).retained()));
-    if (!HasSoundBounds(old->second, was_allowed) || may_lose_bounds ||
+    if (!HasSoundBounds(old->second, was_allowed, scope_.duckdb15_reads) || may_lose_bounds ||
         (follows_expiry_ && row != old->second) ||
         (may_narrow && !AllowedBy(row, order).Covers(was_allowed))) {
       columns.insert(id);
@@ -274,10 +301,11 @@ Row TableCorrector::Covering(const ColumnValues& values, const PossibleValues& n
       lake_.relations(CommitView::Side::kAfter).FindById(kTableColumnStats);
   Row after = CoverValues(stored_.columns.at(values.column().id), needed,
                           {.has_exactness = !relation->IsAbsentColumn(column_stats::kMinIsExact),
+                           .needs_both = scope_.duckdb15_reads,
                            .fills_unknown = fills_unknown,
                            .replaces_narrow = values.column().was_retyped()});
-  AllowGeometries(values.geometries(), &after);
-  if (const std::optional<std::string> fields = VariantWithNans(values.column(), after)) {
+  if (!HasUnknownExtent(values, after)) AllowGeometries(values.geometries(), &after);
+  if (const std::optional<std::string> fields = VariantWithNans(values, after)) {
     after.SetBytes(column_stats::kExtra, *fields);
   }
   return after;
@@ -290,7 +318,7 @@ bool TableCorrector::RegainsStatistics(const ColumnHistory& column,
     return false;
   }
   return (column.was_retyped() || change.retyped.contains(column.id)) &&
-         !ColumnValues(&column, &is_shown_).IsShownWithFormerType();
+         !ColumnValues(&column, &scope_).IsShownWithFormerType();
 }
 
 void TableCorrector::AddColumn(const ColumnValues& values) {
@@ -359,11 +387,13 @@ std::optional<PossibleValues> TableCorrector::AnswersOf(int64_t column) const {
                                statistics[column_stats::kMaxIsExact] == Datum::Bool(true));
   if (!history.answers_aggregates() && !has_exact_text) return std::nullopt;
   PossibleValues allowed = AllowedBy(statistics, history.order());
-  return allowed.has_bounds() && !allowed.has_nans() ? std::optional(std::move(allowed))
-                                                     : std::nullopt;
+  // Where the row says that there are NaNs, DuckDB 2.0 takes NaN for the maximum.
+  const bool may_hide_nans = allowed.has_nans() && statistics[column_stats::kContainsNan].is_null();
+  return allowed.has_bounds() && !may_hide_nans ? std::optional(std::move(allowed)) : std::nullopt;
 }
 
-// Only a client that adds rows to known bounds has compared them rightly, and has left none out.
+// A client of DuckLake 1.1 compares them rightly and allows all live rows. Where the past counts
+// too, only a client that adds rows to known bounds has left none out.
 absl::Status TableCorrector::ForgetUnorderedBounds(const ColumnHistory& column,
                                                    const TableChange& change, const Row* before,
                                                    StatisticsAuthor author, Row* after) {
@@ -372,6 +402,7 @@ absl::Status TableCorrector::ForgetUnorderedBounds(const ColumnHistory& column,
     return !row[kMin].is_null() || !row[kMax].is_null();
   };
   if (column.order().has_value() || is_hand_edit_ || !has_bounds(*after)) return absl::OkStatus();
+  if (author == StatisticsAuthor::kClient && !scope_.duckdb15_reads) return absl::OkStatus();
   const bool is_unsettled = change.unsettled.contains(column.id);
   const bool is_same =
       before != nullptr && (*before)[kMin] == (*after)[kMin] && (*before)[kMax] == (*after)[kMax];
@@ -393,8 +424,7 @@ absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, co
   for (const auto& [id, column] : columns_) {
     if (RegainsStatistics(column, change)) regaining.insert(id);
   }
-  SettleWidenedColumns(change);
-  std::set<int64_t> to_scan = ColumnsToScan(change, before);
+  std::set<int64_t> to_scan = ColumnsToScan(SettleWidenedColumns(change, author), change, before);
   to_scan.insert(regaining.begin(), regaining.end());
   VARVE_RETURN_IF_ERROR(Scan(to_scan));
   for (const int64_t id : regaining) AddColumn(scanned_.at(id));
@@ -411,14 +441,14 @@ absl::StatusOr<bool> TableCorrector::CorrectBounds(const TableChange& change, co
     const PossibleValues& needed = scanned == scanned_.end() ? former.at(id) : values.retained();
     Row after = Covering(values, needed, /*fills_unknown=*/!is_client);
     if (old != before.columns.end()) {
-      KeepExtraStatistics(values.column(), old->second, is_client && !change.removes_files, &after);
+      KeepExtraStatistics(values, change, author, old->second, &after);
     }
     const Row* const old_row = old == before.columns.end() ? nullptr : &old->second;
     VARVE_RETURN_IF_ERROR(ForgetUnorderedBounds(values.column(), change, old_row, author, &after));
     CorrectColumn(values, std::move(after));
     if (const std::optional<PossibleValues> answers = AnswersOf(id)) {
       keeps_exact &=
-          scanned == scanned_.end() && added.is_exact() && answers->HasBoundsOf(needed) &&
+          scanned == scanned_.end() && added.is_exact() && HasExtremesOf(*answers, needed) &&
           (!needed.has_widened_bound() || AllowedBy(*old_row, needed.order()).has_widened_bound());
     }
   }
@@ -433,11 +463,15 @@ absl::StatusOr<bool> TableCorrector::AreBoundsExact(const TableCounts& counts) {
   if (answering.empty()) return true;
   if (counts.deleted_rows > 0) return false;
   VARVE_RETURN_IF_ERROR(Scan(answering));
-  return std::ranges::all_of(answering, [&](int64_t id) {
+  const auto may_be_exact = [&](int64_t id) {
     const ColumnValues& values = scanned_.at(id);
-    return values.is_exact() && !values.live().has_widened_bound() &&
-           AnswersOf(id)->HasBoundsOf(values.live());
-  });
+    return (values.is_exact() || values.is_only_in_doubt()) && !values.live().has_widened_bound() &&
+           HasExtremesOf(*AnswersOf(id), values.live());
+  };
+  if (!std::ranges::all_of(answering, may_be_exact)) return false;
+  is_exactness_in_doubt_ =
+      std::ranges::any_of(answering, [&](int64_t id) { return !scanned_.at(id).is_exact(); });
+  return !is_exactness_in_doubt_;
 }
 
 }  // namespace varve

@@ -34,8 +34,14 @@ int ResolutionOf(TypeKind kind) {
   }
 }
 
-// Whether casting a value gives the same as reading its text with the new type.
-bool CastKeepsText(const Type& from, const Type& to) {
+// Whether casting a value gives the same as reading its text with the new type. Any type can become
+// JSON, but that puts most values in quotes.
+bool CastKeepsText(std::string_view from_name, std::string_view to_name) {
+  const auto is_text = [](std::string_view name) { return name == "varchar" || name == "json"; };
+  if (from_name == to_name || (is_text(from_name) && is_text(to_name))) return true;
+  if (!HasBounds(from_name) || !HasBounds(to_name)) return false;
+  const Type from = TypeOfColumn(from_name);
+  const Type to = TypeOfColumn(to_name);
   if (from == to) return true;
   if (IsIntegerKind(from.kind())) {
     return IsIntegerKind(to.kind()) || IsFloatKind(to.kind()) || to.kind() == TypeKind::kDecimal;
@@ -43,7 +49,6 @@ bool CastKeepsText(const Type& from, const Type& to) {
   if (from.kind() == TypeKind::kDecimal) {
     return to.kind() == TypeKind::kDecimal && to.scale() >= from.scale();
   }
-  if (from.physical() == PhysicalType::kBytes) return to.physical() == PhysicalType::kBytes;
   return ResolutionOf(from.kind()) > 0 && ResolutionOf(to.kind()) >= ResolutionOf(from.kind());
 }
 
@@ -76,6 +81,14 @@ bool MayBeOfFloat(std::string_view text) {
   const double shown = DoubleOf(ToText(TypeKind::kFloat32, narrow));
   const double bound = DoubleOf(text);
   return shown != narrow.float64_value() && (bound == shown || bound == narrow.float64_value());
+}
+
+// A timestamp without an offset stands for another instant in each reader's time zone.
+void ForgetLocalTime(std::optional<std::string>* bound, bool* is_exact) {
+  if (!bound->has_value() || (*bound)->ends_with("infinity")) return;
+  if ((*bound)->find_first_of("+-", (*bound)->find(':')) != std::string::npos) return;
+  bound->reset();
+  *is_exact = false;
 }
 
 // DuckDB cuts the nanoseconds of a value towards 1970, but those of a text towards the past.
@@ -115,7 +128,7 @@ bool ColumnHistory::decides_filters() const {
 
 bool ColumnHistory::answers_aggregates() const {
   const std::optional<Type> ordered = order();
-  return is_live() && !parent.has_value() && ordered.has_value() && decides_filters() &&
+  return is_live() && !parent.has_value() && ordered.has_value() &&
          ordered->physical() != PhysicalType::kBytes && ordered->kind() != TypeKind::kBoolean &&
          ordered->kind() != TypeKind::kUuid;
 }
@@ -135,12 +148,16 @@ OwnedBounds ColumnHistory::UnderLatestType(SnapshotId first, SnapshotId last,
         return one.type == "float64" && one.interval.end > first + 1;
       });
   for (const Version& version : versions) {
-    if (!is_in_range(version)) continue;
+    if (!is_in_range(version) || version.type == "null") continue;  // which has no values
     const Type written = TypeOfColumn(version.type);
     if (written.kind() == TypeKind::kFloat32 && is_read_as_double) {
       WidenFloatBound(/*is_max=*/false, may_be_latest, &bounds.min, &bounds.is_exact);
       WidenFloatBound(/*is_max=*/true, may_be_latest, &bounds.max, &bounds.is_exact);
-    } else if (!CastKeepsText(written, latest) && !CastKeepsText(latest, written) &&
+    } else if (type().starts_with("timestamptz") && version.type != type() &&
+               (ResolutionOf(written.kind()) > 0 || version.type == "timestamptz")) {
+      ForgetLocalTime(&bounds.min, &bounds.is_exact);
+      ForgetLocalTime(&bounds.max, &bounds.is_exact);
+    } else if (!CastKeepsText(version.type, type()) && !CastKeepsText(type(), version.type) &&
                !(IsFloatKind(written.kind()) && IsFloatKind(latest.kind()))) {
       // A restore can narrow a type again. Rows of the wider one are then read with their own.
       return {.is_exact = false};

@@ -33,6 +33,13 @@ Row WithFileBounds(Row statistics, const OwnedBounds& bounds) {
   return statistics;
 }
 
+// Only clients of DuckLake 1.1 say of a bound whether it is exact. Unlike DuckDB 1.5, they state
+// the bounds of a new file in the type that its column has when they commit.
+bool HasMarkedBounds(const VisitedRow& statistics) {
+  return statistics.Value(file_stats::kMinIsExact) == Datum::Bool(true) &&
+         statistics.Value(file_stats::kMaxIsExact) == Datum::Bool(true);
+}
+
 }  // namespace
 
 DataFileFacts DataFileFacts::Of(const VisitedRow& data_file) {
@@ -69,10 +76,10 @@ void InheritSchemasOfRewrites(std::span<DataFileFacts* const> files) {
   }
 }
 
-ColumnValues::ColumnValues(const ColumnHistory* column, const IsShownFunction* is_shown,
+ColumnValues::ColumnValues(const ColumnHistory* column, const StatisticsScope* scope,
                            std::optional<PossibleValues> allowed)
     : column_(*column),
-      is_shown_(*is_shown),
+      scope_(*scope),
       allowed_(std::move(allowed)),
       was_retyped_(column->was_retyped()),
       retained_(column->order()),
@@ -81,7 +88,7 @@ ColumnValues::ColumnValues(const ColumnHistory* column, const IsShownFunction* i
 bool ColumnValues::Shows(const ColumnHistory::Version& version, SnapshotInterval rows) const {
   const SnapshotInterval both = {.begin = std::max(rows.begin, version.interval.begin),
                                  .end = std::min(rows.end, version.interval.end)};
-  return both.begin < both.end && is_shown_(both);
+  return both.begin < both.end && scope_.is_shown(both);
 }
 
 ColumnValues::Visibility ColumnValues::VisibilityOf(SnapshotInterval rows) const {
@@ -114,8 +121,9 @@ void ColumnValues::Add(const PossibleValues& values, SnapshotInterval rows,
                        const VisitedRow* source) {
   const Visibility visibility = VisibilityOf(rows);
   if (visibility == Visibility::kNone) return;
-  retained_.Add(values);
   const bool is_live = IsCurrent(rows.end) && column_.is_live();
+  if (!is_live && !scope_.duckdb15_reads) return;
+  retained_.Add(values);
   if (is_live) live_.Add(values);
   const bool lacks_bound = values.has_values() && values.order() && !(values.min() && values.max());
   if (source == nullptr || lacks_bound) {
@@ -123,12 +131,13 @@ void ColumnValues::Add(const PossibleValues& values, SnapshotInterval rows,
   } else {
     NoteOutlier(is_live ? Evidence::kLive : Evidence::kPast, values, source);
   }
-  has_former_rows_ |= visibility == Visibility::kFormerType;
+  has_former_rows_ |= scope_.duckdb15_reads && visibility == Visibility::kFormerType;
 }
 
-// DuckDB gives the table's statistics the column's latest type at every snapshot. It then compares
-// the bits of bounds and constants of different types, and fails on conditions such as IS NULL even
-// without bounds. Only of a float can the row say that it is to be ignored, by allowing NaNs.
+// DuckDB 1.5 gives the table's statistics the column's latest type at every snapshot. It then
+// compares the bits of bounds and constants of different types, and fails on conditions such as IS
+// NULL even without bounds. Only of a float can the row say that it is to be ignored, by allowing
+// NaNs.
 bool ColumnValues::forbids_statistics() const {
   return has_former_rows_ && column_.decides_filters() && !column_.may_hold_nans();
 }
@@ -157,7 +166,9 @@ void ColumnValues::AddBounds(const OwnedBounds& bounds, SnapshotInterval rows,
 // A widened bound leaves `is_exact` alone: it matters only where it is one of the whole table.
 OwnedBounds ColumnValues::WidenMisreadBounds(SnapshotInterval rows, bool has_nans,
                                              OwnedBounds bounds) const {
-  if (!column_.may_hold_nans() || column_.is_repeated || !bounds.min || !bounds.max) return bounds;
+  if (!scope_.duckdb15_reads || !column_.may_hold_nans() || column_.is_repeated || !bounds.min ||
+      !bounds.max)
+    return bounds;
   // A snapshot reads the bounds with its own type. The wider margin of a float also serves a
   // double.
   for (const std::string_view type : {"float32", "float64"}) {
@@ -175,6 +186,29 @@ OwnedBounds ColumnValues::WidenMisreadBounds(SnapshotInterval rows, bool has_nan
   return bounds;
 }
 
+OwnedBounds ColumnValues::BoundsUnderLatestType(const DataFileFacts& file,
+                                                const VisitedRow& statistics,
+                                                const OwnedBounds& stored) const {
+  const auto is_later_change = [&](const ColumnHistory::Version& version) {
+    return version.interval.end > file.last_write && version.type != column_.type();
+  };
+  // The text of a float cannot be told from that of a double, so only the writer can vouch for it.
+  const bool is_vouched_for = column_.may_hold_nans() && HasMarkedBounds(statistics) &&
+                              std::ranges::none_of(column_.versions, is_later_change);
+  if (!was_retyped_ || is_vouched_for) return stored;
+  return column_.UnderLatestType(file.first_schema, file.last_write, stored);
+}
+
+// DuckDB 1.5 states the bounds of an added file in the file's own type, which the catalog does not
+// record. The bound 0.1 in a column of doubles may thus stand for the float 0.10000000149011612.
+OwnedBounds ColumnValues::BoundsOfAddedFile(const DataFileFacts& file, const OwnedBounds& stated) {
+  OwnedBounds bounds = column_.OfAddedFile(stated);
+  const bool is_ambiguous = column_.may_hold_nans() && !bounds.is_exact;
+  if (!is_ambiguous || scope_.duckdb15_wrote) return bounds;
+  is_in_doubt_ |= IsCurrent(file.interval.end);
+  return stated;
+}
+
 PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const VisitedRow& statistics) {
   using namespace file_stats;  // NOLINT(google-build-using-namespace)
   const std::vector<Datum>& row = statistics.values();
@@ -184,6 +218,8 @@ PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const Visite
                               (!column_.is_repeated && row[kNullCount] == Datum::Int64(file.rows));
   if (has_only_nulls && row[kMin].is_null() && row[kMax].is_null()) return range;
   if (row[kContainsNan] != Datum::Bool(false)) range.AddNan();
+  // DuckDB 2.0 answers max() with NaN, but the flag is also set where NaNs are only possible.
+  is_in_doubt_ |= range.has_nans() && IsCurrent(file.interval.end);
   const bool has_latest_type =
       !was_retyped_ || file.first_schema >= column_.versions.back().interval.begin;
   if (const auto cause = has_latest_type ? WhyNoBounds(statistics) : std::nullopt) {
@@ -193,11 +229,11 @@ PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const Visite
   }
   if (was_retyped_ || column_.may_hold_nans() || file.has_name_mapping) {
     const OwnedBounds stored = {.min = OwnedText(row[kMin]), .max = OwnedText(row[kMax])};
-    const OwnedBounds retyped =
-        was_retyped_ ? column_.UnderLatestType(file.first_schema, file.last_write, stored) : stored;
+    const OwnedBounds retyped = BoundsUnderLatestType(file, statistics, stored);
+    const bool may_have_other_type = file.has_name_mapping && !HasMarkedBounds(statistics);
     const OwnedBounds bounds =
         WidenMisreadBounds(file.interval, range.has_nans(),
-                           file.has_name_mapping ? column_.OfAddedFile(retyped) : retyped);
+                           may_have_other_type ? BoundsOfAddedFile(file, retyped) : retyped);
     if (bounds.min != stored.min || bounds.max != stored.max) {
       const bool is_outdated = retyped.min != stored.min || retyped.max != stored.max;
       PossibleValues as_stored = range;

@@ -1,13 +1,14 @@
 // Collects what data files and inlined rows hold in one column, as its readers get it: with the
 // default where they lack the column, and under the column's latest type.
 //
-// Rows count only if a retained snapshot shows them together with the column.
+// Rows count only if a retained snapshot shows them together with the column. Unless DuckDB 1.5 may
+// read the lake, that must be the latest one; the files of other rows only have their bounds
+// checked.
 //
-// Thread-safety: one thread. Ownership: borrows the column and the function.
+// Thread-safety: one thread. Ownership: borrows the column and the scope.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -20,11 +21,9 @@
 #include "catalog/commit_view.h"
 #include "lake/statistics/column_history.h"
 #include "lake/statistics/possible_values.h"
+#include "lake/statistics/statistics_scope.h"
 
 namespace varve {
-
-// Whether a retained snapshot lies in the interval.
-using IsShownFunction = std::function<bool(SnapshotInterval)>;
 
 struct DataFileFacts {
   static DataFileFacts Of(const VisitedRow& data_file);
@@ -62,7 +61,7 @@ class ColumnValues {
   };
 
   // `allowed`: what the table's statistics allow, if outliers are wanted.
-  ColumnValues(const ColumnHistory* column, const IsShownFunction* is_shown,
+  ColumnValues(const ColumnHistory* column, const StatisticsScope* scope,
                std::optional<PossibleValues> allowed = std::nullopt);
 
   // `statistics`: its row of ducklake_file_column_stats; null if it has none.
@@ -77,16 +76,22 @@ class ColumnValues {
   void Finish();
 
   const ColumnHistory& column() const { return column_; }
+  const StatisticsScope& scope() const { return scope_; }
+  // What the table's statistics must allow.
   const PossibleValues& retained() const { return retained_; }
   // Deleted rows of live files are among them.
   const PossibleValues& live() const { return live_; }
   // Whether the bounds of live() are values of rows.
-  bool is_exact() const { return is_exact_; }
-  // Whether a retained snapshot shows the column with an earlier type, with or without rows.
+  bool is_exact() const { return is_exact_ && !is_in_doubt_; }
+  // Whether they may well be, although the catalog cannot prove it.
+  bool is_only_in_doubt() const { return is_exact_ && is_in_doubt_; }
+  // Whether DuckDB 1.5 may read a snapshot that shows the column with an earlier type, with or
+  // without rows.
   bool IsShownWithFormerType() const {
-    return VisibilityOf({.begin = 0, .end = kNoEnd}) == Visibility::kFormerType;
+    return scope_.duckdb15_reads &&
+           VisibilityOf({.begin = 0, .end = kNoEnd}) == Visibility::kFormerType;
   }
-  // Whether any row of ducklake_table_column_stats would make DuckDB fail in the past.
+  // Whether any row of ducklake_table_column_stats would make DuckDB 1.5 fail in the past.
   bool forbids_statistics() const;
   // The union of the files' extra_stats, if it is a geometry column.
   const std::string& geometries() const { return geometries_; }
@@ -106,6 +111,9 @@ class ColumnValues {
   bool Shows(const ColumnHistory::Version& version, SnapshotInterval rows) const;
   Visibility VisibilityOf(SnapshotInterval rows) const;
   OwnedBounds WidenMisreadBounds(SnapshotInterval rows, bool has_nans, OwnedBounds bounds) const;
+  OwnedBounds BoundsUnderLatestType(const DataFileFacts& file, const VisitedRow& statistics,
+                                    const OwnedBounds& stored) const;
+  OwnedBounds BoundsOfAddedFile(const DataFileFacts& file, const OwnedBounds& stated);
   PossibleValues RangeOfFile(const DataFileFacts& file, const VisitedRow& statistics);
   // nullopt: they are values of the type, in order.
   std::optional<WrongBounds::Cause> WhyNoBounds(const VisitedRow& statistics) const;
@@ -117,12 +125,13 @@ class ColumnValues {
   void NoteOutlier(Evidence evidence, const PossibleValues& values, const VisitedRow* source);
 
   const ColumnHistory& column_;
-  const IsShownFunction& is_shown_;
+  const StatisticsScope& scope_;
   const std::optional<PossibleValues> allowed_;
   const bool was_retyped_;
   PossibleValues retained_;
   PossibleValues live_;
   bool is_exact_ = true;
+  bool is_in_doubt_ = false;
   bool is_file_within_ = false;   // the statistics allow the file being added, as it is stored
   bool has_former_rows_ = false;  // a retained snapshot shows some with an earlier type
   std::string geometries_;

@@ -99,7 +99,8 @@ absl::Status TableCorrector::CorrectRecordCount(const TableCounts& counts, bool 
                   is_low                  ? "may take the bounds for exact after a delete"
                   : has_corrected_bounds_ ? "would take the corrected bounds for exact"
                                           : "takes the bounds for exact, and they are not"));
-  corrections_.back().faults.front().misleads_readers = !is_low && !has_corrected_bounds_;
+  corrections_.back().faults.front().misleads_readers =
+      !is_low && !has_corrected_bounds_ && !is_exactness_in_doubt_;
   return absl::OkStatus();
 }
 
@@ -142,8 +143,8 @@ absl::Status TableCorrector::CorrectCounts(const TableChange& change, const Stor
   const bool is_safe =
       old_count >= 0 && (record_count > same_surplus ||
                          (record_count == same_surplus && only_appends && keeps_exact));
-  const bool counts_size =
-      author == StatisticsAuthor::kNobody && (change.new_rows > 0 || change.live_rows_gained >= 0);
+  const bool is_by_server = author == StatisticsAuthor::kUndo || author == StatisticsAuthor::kFold;
+  const bool counts_size = is_by_server && (change.new_rows > 0 || change.live_rows_gained >= 0);
   if (is_safe && !counts_size) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const TableCounts counts, census_.CountLive());
   if (counts_size) {
@@ -155,7 +156,7 @@ absl::Status TableCorrector::CorrectCounts(const TableChange& change, const Stor
     }
   }
   // A restore and a retraction hold the commit lock, and claim no exactness.
-  return CorrectRecordCount(counts, /*may_scan=*/author != StatisticsAuthor::kNobody);
+  return CorrectRecordCount(counts, /*may_scan=*/!is_by_server);
 }
 
 }  // namespace varve

@@ -43,8 +43,8 @@ absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitV
   VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
                          ReadColumnHistories(lake, CommitView::Side::kAfter, table));
   if (columns.empty()) return corrections;
-  VARVE_RETURN_IF_ERROR(
-      TableCorrector(&lake, &is_shown, table, &columns, &corrections).FromScratch());
+  VARVE_ASSIGN_OR_RETURN(const StatisticsScope scope, ReadStatisticsScope(lake, is_shown));
+  VARVE_RETURN_IF_ERROR(TableCorrector(&lake, &scope, table, &columns, &corrections).FromScratch());
   return corrections;
 }
 
@@ -55,20 +55,23 @@ absl::StatusOr<std::vector<StatisticsCorrection>> FindForgettableBounds(
   VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
                          ReadColumnHistories(lake, CommitView::Side::kAfter, table));
   if (columns.empty()) return corrections;
+  VARVE_ASSIGN_OR_RETURN(const StatisticsScope scope, ReadStatisticsScope(lake, is_shown));
   VARVE_RETURN_IF_ERROR(
-      TableCorrector(&lake, &is_shown, table, &columns, &corrections).Narrow(forgets_unordered));
+      TableCorrector(&lake, &scope, table, &columns, &corrections).Narrow(forgets_unordered));
   return corrections;
 }
 
 absl::StatusOr<std::vector<StatisticsCorrection>> KeepStatisticsTrue(
     const Catalog& catalog, const CommitView& commit, const IsShownFunction& is_shown,
-    StatisticsAuthor author) {
+    StatisticsAuthor author, bool is_duckdb15) {
+  assert(!is_duckdb15 || author == StatisticsAuthor::kClient);
   std::vector<StatisticsCorrection> corrections;
-  VARVE_ASSIGN_OR_RETURN(
-      const auto changes,
-      ReadTableChanges(commit, &is_shown, &catalog.listener<ColumnHistoryCache>()));
+  VARVE_ASSIGN_OR_RETURN(StatisticsScope scope, ReadStatisticsScope(commit, is_shown));
+  scope.duckdb15_wrote &= is_duckdb15;
+  VARVE_ASSIGN_OR_RETURN(const auto changes,
+                         ReadTableChanges(commit, &scope, &catalog.listener<ColumnHistoryCache>()));
   for (const auto& [table, change] : changes) {
-    VARVE_RETURN_IF_ERROR(TableCorrector(&commit, &is_shown, table, &change.columns, &corrections)
+    VARVE_RETURN_IF_ERROR(TableCorrector(&commit, &scope, table, &change.columns, &corrections)
                               .After(change, author));
   }
   return corrections;

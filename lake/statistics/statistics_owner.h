@@ -1,14 +1,17 @@
 // The one owner of ducklake_table_stats, ducklake_table_column_stats and the bounds of files.
 //
-// DuckDB answers filters, min() and max() from these rows without reading a file, also in the past,
+// DuckDB answers filters, min() and max() from these rows without reading a file,
 // and takes row ids from them. The owner keeps four statements true
 // (docs/decisions/0037-statistics.md):
 //
-//   1. A column's bounds and flags allow every row that a retained snapshot shows.
+//   1. A column's bounds and flags allow every live row.
 //   2. record_count is at least the number of live rows, and equals it only if the bounds are
 //   exact.
 //   3. Statistics hold under every type with which a retained snapshot shows the column.
 //   4. next_row_id is above every row id.
+//
+// In a lake that DuckDB 1.5 can attach, the first also holds for every row that a retained snapshot
+// shows. In other lakes, the third holds only for the bounds of files (statistics_scope.h).
 //
 // Rows that satisfy them are left as they are.
 //
@@ -76,7 +79,8 @@ enum class StatisticsAuthor : uint8_t {
   kLibrary,  // the same, but from what its caller says of files that replace others
   kBranch,   // without knowing main's
   kExpiry,   // FindForgettableBounds, perhaps at an earlier state
-  kNobody,   // the commit brings back rows, and leaves the rest to the owner
+  kUndo,     // nobody has: the commit brings back rows, and leaves the rest to the owner
+  kFold,     // nobody has: the commit only moves rows
 };
 
 // Keeps the statements true through a commit, if they were before. The cost follows the change,
@@ -87,7 +91,7 @@ enum class StatisticsAuthor : uint8_t {
 // corrected, so that its author hears of the mistake.
 absl::StatusOr<std::vector<StatisticsCorrection>> KeepStatisticsTrue(
     const Catalog& catalog, const CommitView& commit, const IsShownFunction& is_shown,
-    StatisticsAuthor author);
+    StatisticsAuthor author, bool is_duckdb15);
 
 // The name of the row that a correction changes. nullopt: there is none.
 absl::StatusOr<std::optional<std::string>> FindCorrectedRow(const RowTransaction& rows,

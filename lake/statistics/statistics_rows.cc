@@ -34,13 +34,13 @@ PossibleValues AllowedBy(const Row& statistics, const std::optional<Type>& order
   return allowed;
 }
 
-bool HasSoundBounds(const Row& statistics, const PossibleValues& allowed) {
+bool HasSoundBounds(const Row& statistics, const PossibleValues& allowed, bool needs_both) {
   if (!allowed.order().has_value()) return true;
   const bool has_min = allowed.min().has_value();
   const bool has_max = allowed.max().has_value();
   return has_min != statistics[column_stats::kMin].is_null() &&
          has_max != statistics[column_stats::kMax].is_null() && !allowed.is_reversed() &&
-         (has_min == has_max || !NeedsBothBounds(allowed));
+         (has_min == has_max || !needs_both || !NeedsBothBounds(allowed));
 }
 
 Row CoverValues(Row statistics, const PossibleValues& needed, const CoverOptions& options) {
@@ -51,13 +51,14 @@ Row CoverValues(Row statistics, const PossibleValues& needed, const CoverOptions
   if (needed.has_nans() && !range.has_nans()) statistics.Set(kContainsNan, Datum::Bool(true));
   if (!needed.order().has_value()) return statistics;
 
-  if (!HasSoundBounds(statistics, range) || (options.fills_unknown && !range.has_bounds()) ||
+  if (!HasSoundBounds(statistics, range, options.needs_both) ||
+      (options.fills_unknown && !range.has_bounds()) ||
       (options.replaces_narrow && !range.CoversValues(needed))) {
     range.RemoveValues();
   }
   range.Add(needed);
-  if (range.is_reversed() ||
-      (NeedsBothBounds(range) && range.min().has_value() != range.max().has_value())) {
+  if (range.is_reversed() || (options.needs_both && NeedsBothBounds(range) &&
+                              range.min().has_value() != range.max().has_value())) {
     range.RemoveValues();
   }
   const auto flag = [&](size_t column) {

@@ -39,14 +39,16 @@ inline std::optional<std::string_view> TextOrNullOf(const Datum& value) {
 // What a row of ducklake_table_column_stats allows. NULL allows everything.
 PossibleValues AllowedBy(const Row& statistics, const std::optional<Type>& order);
 
-// Whether a reader can use its bounds: they are values, in order, and both known unless they are
-// text. DuckDB takes a number's missing bound for the far end of its type.
-bool HasSoundBounds(const Row& statistics, const PossibleValues& allowed);
+// Whether a reader can use its bounds: they are values, and in order. With `needs_both`, they must
+// also be known or unknown together unless they are text, because DuckDB 1.5 takes a number's
+// missing bound for the far end of its type.
+bool HasSoundBounds(const Row& statistics, const PossibleValues& allowed, bool needs_both);
 
 // The row, changed as little as it takes to allow `needed`. Bounds that are not sound are replaced.
 struct CoverOptions {
   bool has_exactness = false;    // the catalog has min_is_exact and max_is_exact
-  bool fills_unknown = false;    // so are unknown ones
+  bool needs_both = true;        // as for HasSoundBounds
+  bool fills_unknown = false;    // unknown bounds are replaced too
   bool replaces_narrow = false;  // and those that leave values out, rather than widened
 };
 Row CoverValues(Row statistics, const PossibleValues& needed, const CoverOptions& options);

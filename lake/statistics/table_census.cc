@@ -158,16 +158,24 @@ absl::Status TableCensus::Collect(ValuesByColumn* values) {
   return CollectInlined(values, [] { return false; });
 }
 
+absl::StatusOr<bool> TableCensus::HasValuesInFile(int64_t column) const {
+  const auto counts = [&](const VisitedRow& statistics) {
+    if (statistics.Int(file_stats::kValueCount) <= 0) return false;
+    // To count a file wrongly, as one that no snapshot shows, only leaves bounds unknown.
+    return scope_.duckdb15_reads ||
+           lake_
+               .AnyRow(side_, kDataFile, {table_, statistics.Key(2)}, VersionSet::kLive,
+                       [](const VisitedRow& /*file*/) { return true; })
+               .value_or(true);
+  };
+  return lake_.AnyRow(side_, kFileColumnStats, {table_, column}, VersionSet::kLive, counts);
+}
+
 absl::StatusOr<std::set<int64_t>> TableCensus::WithValues(const std::set<int64_t>& columns) {
   ValuesByColumn values;
   for (const int64_t id : columns) {
-    // A file that no snapshot shows any more may count: that only leaves bounds unknown.
-    VARVE_ASSIGN_OR_RETURN(const bool is_in_file,
-                           lake_.AnyRow(side_, kFileColumnStats, {table_, id}, VersionSet::kLive,
-                                        [](const VisitedRow& statistics) {
-                                          return statistics.Int(file_stats::kValueCount) > 0;
-                                        }));
-    if (!is_in_file) values.try_emplace(id, &columns_.at(id), &is_shown_);
+    VARVE_ASSIGN_OR_RETURN(const bool is_in_file, HasValuesInFile(id));
+    if (!is_in_file) values.try_emplace(id, &columns_.at(id), &scope_);
   }
   if (values.empty()) return columns;
   auto first_without = values.begin();

@@ -31,8 +31,8 @@ struct TableCounts {
 class TableCensus {
  public:
   TableCensus(const CommitView* lake, CommitView::Side side, int64_t table,
-              const ColumnHistories* columns, const IsShownFunction* is_shown)
-      : lake_(*lake), side_(side), table_(table), columns_(*columns), is_shown_(*is_shown) {}
+              const ColumnHistories* columns, const StatisticsScope* scope)
+      : lake_(*lake), side_(side), table_(table), columns_(*columns), scope_(*scope) {}
 
   absl::StatusOr<TableCounts> Count();
   // Much faster, but only live_rows, live_bytes and deleted_rows are complete.
@@ -48,12 +48,13 @@ class TableCensus {
   // `is_done` is asked after each row.
   absl::Status CollectInlined(ValuesByColumn* values, absl::FunctionRef<bool()> is_done) const;
   absl::Status CollectFiles(ColumnValues* values);
+  absl::StatusOr<bool> HasValuesInFile(int64_t column) const;
 
   const CommitView& lake_;
   const CommitView::Side side_;
   const int64_t table_;
   const ColumnHistories& columns_;
-  const IsShownFunction& is_shown_;
+  const StatisticsScope& scope_;
   std::optional<absl::flat_hash_map<int64_t, DataFileFacts>> files_;  // by id
 };
 

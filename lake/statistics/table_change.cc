@@ -23,9 +23,9 @@ namespace {
 
 class TableChangeReader {
  public:
-  TableChangeReader(const CommitView* commit, const IsShownFunction* is_shown,
+  TableChangeReader(const CommitView* commit, const StatisticsScope* scope,
                     ColumnHistoryCache* cache)
-      : commit_(*commit), is_shown_(*is_shown), cache_(*cache) {}
+      : commit_(*commit), scope_(*scope), cache_(*cache) {}
 
   absl::StatusOr<std::map<int64_t, TableChange>> Run() && {
     VARVE_RETURN_IF_ERROR(FindTables());
@@ -119,7 +119,7 @@ class TableChangeReader {
     TableChange& change = tables_[table];
     change.columns = std::move(columns);
     for (const auto& [id, column] : change.columns) {
-      if (!IsNestedType(column.type())) change.added.try_emplace(id, &column, &is_shown_);
+      if (!IsNestedType(column.type())) change.added.try_emplace(id, &column, &scope_);
     }
     if (!commit_.Changes(kColumn)) return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(const ColumnHistories before,
@@ -327,7 +327,7 @@ class TableChangeReader {
   bool IsNew(SnapshotId snapshot) const { return snapshot > commit_.last_snapshot(Side::kBefore); }
 
   const CommitView& commit_;
-  const IsShownFunction& is_shown_;
+  const StatisticsScope& scope_;
   ColumnHistoryCache& cache_;
   std::map<int64_t, TableChange> tables_;
   absl::btree_map<std::pair<int64_t, int64_t>, ChangedFile> files_;          // by table and id
@@ -337,9 +337,9 @@ class TableChangeReader {
 }  // namespace
 
 absl::StatusOr<std::map<int64_t, TableChange>> ReadTableChanges(const CommitView& commit,
-                                                                const IsShownFunction* is_shown,
+                                                                const StatisticsScope* scope,
                                                                 ColumnHistoryCache* cache) {
-  return TableChangeReader(&commit, is_shown, cache).Run();
+  return TableChangeReader(&commit, scope, cache).Run();
 }
 
 }  // namespace varve

@@ -34,7 +34,7 @@ struct TableChange {
 
 // By table. Left out are tables that only lose rows and keep their statistics: those stay true.
 absl::StatusOr<std::map<int64_t, TableChange>> ReadTableChanges(const CommitView& commit,
-                                                                const IsShownFunction* is_shown,
+                                                                const StatisticsScope* scope,
                                                                 ColumnHistoryCache* cache);
 
 }  // namespace varve

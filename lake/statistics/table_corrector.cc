@@ -10,16 +10,16 @@
 
 namespace varve {
 
-TableCorrector::TableCorrector(const CommitView* lake, const IsShownFunction* is_shown,
-                               int64_t table, const ColumnHistories* columns,
+TableCorrector::TableCorrector(const CommitView* lake, const StatisticsScope* scope, int64_t table,
+                               const ColumnHistories* columns,
                                std::vector<StatisticsCorrection>* corrections)
     : lake_(*lake),
-      is_shown_(*is_shown),
+      scope_(*scope),
       table_(table),
       columns_(*columns),
       corrections_(*corrections),
-      census_(lake, CommitView::Side::kAfter, table, columns, is_shown),
-      census_before_(lake, CommitView::Side::kBefore, table, columns, is_shown) {
+      census_(lake, CommitView::Side::kAfter, table, columns, scope),
+      census_before_(lake, CommitView::Side::kBefore, table, columns, scope) {
   assert(!columns->empty());
 }
 

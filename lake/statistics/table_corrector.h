@@ -20,7 +20,7 @@ namespace varve {
 // Call one of the public methods, once.
 class TableCorrector {
  public:
-  TableCorrector(const CommitView* lake, const IsShownFunction* is_shown, int64_t table,
+  TableCorrector(const CommitView* lake, const StatisticsScope* scope, int64_t table,
                  const ColumnHistories* columns, std::vector<StatisticsCorrection>* corrections);
 
   absl::Status FromScratch();
@@ -49,9 +49,11 @@ class TableCorrector {
   bool HasStatisticsToCheck(int64_t column) const;
   // Takes a census of those of the columns that have none yet.
   absl::Status Scan(const std::set<int64_t>& columns);
-  // Notes the retyped columns as scanned whose correction does not depend on their rows.
-  void SettleWidenedColumns(const TableChange& change);
-  std::set<int64_t> ColumnsToScan(const TableChange& change, const Stored& before) const;
+  // Returns the unsettled columns but for the retyped ones whose correction does not depend on
+  // their rows.
+  std::set<int64_t> SettleWidenedColumns(const TableChange& change, StatisticsAuthor author);
+  std::set<int64_t> ColumnsToScan(std::set<int64_t> unsettled, const TableChange& change,
+                                  const Stored& before) const;
   // What the columns with statistics may have held before the commit, other than scanned ones.
   absl::StatusOr<std::map<int64_t, PossibleValues>> FindFormerValues(const TableChange& change,
                                                                      const Stored& before,
@@ -88,7 +90,7 @@ class TableCorrector {
                              StatisticsAuthor author, bool keeps_exact);
 
   const CommitView& lake_;
-  const IsShownFunction& is_shown_;
+  const StatisticsScope& scope_;
   const int64_t table_;
   const ColumnHistories& columns_;
   std::vector<StatisticsCorrection>& corrections_;
@@ -97,8 +99,9 @@ class TableCorrector {
   bool is_hand_edit_ = false;
   bool follows_expiry_ = false;
   bool has_corrected_bounds_ = false;
-  Stored stored_;           // after the commit, with the corrections so far
-  ValuesByColumn scanned_;  // by the census
+  bool is_exactness_in_doubt_ = false;  // AreBoundsExact could neither prove nor refute it
+  Stored stored_;                       // after the commit, with the corrections so far
+  ValuesByColumn scanned_;              // by the census
 };
 
 }  // namespace varve

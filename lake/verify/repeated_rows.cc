@@ -43,14 +43,14 @@ absl::Status CheckRowsHaveIds(VerifyRun* run) {
     if (inlined.has_value() && run->IsDamaged(relation->id)) next_row_ids.erase(inlined->table_id);
   }
   const CommitView lake(run->view().state());
-  const IsShownFunction is_shown = [](SnapshotInterval) { return true; };
+  const StatisticsScope scope = {.is_shown = [](SnapshotInterval) { return true; }};
   for (const auto& [table, next_row_id] : next_row_ids) {
     VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
                            ReadColumnHistories(lake, CommitView::Side::kAfter, table));
     if (!IsLiveTable(columns) || next_row_id <= 0) continue;
     VARVE_ASSIGN_OR_RETURN(
         const TableCounts counts,
-        TableCensus(&lake, CommitView::Side::kAfter, table, &columns, &is_shown).Count());
+        TableCensus(&lake, CommitView::Side::kAfter, table, &columns, &scope).Count());
     // Otherwise the counter is at fault, and row-id-beyond-next says so.
     if (counts.row_id_end <= next_row_id && counts.live_rows > next_row_id) {
       run->Report(Rule::kRowsRepeated, BuiltinRelationById(kTableStats)->name,

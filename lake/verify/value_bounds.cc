@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/ducklake_type.h"
+#include "base/strings.h"
 
 namespace varve {
 namespace {
@@ -45,7 +46,10 @@ bool BoundValues::Parse(const Type& type, const BoundTexts& texts) {
 
 void BoundReader::AddType(std::string_view ducklake_type) {
   const std::optional<Type> type = BoundType(ducklake_type);
-  if (type.has_value() && std::ranges::count(types_, *type) == 0) {
+  has_unordered_type_ |= !type.has_value() && !EqualsIgnoreCase(ducklake_type, "null");
+  if (has_unordered_type_) {
+    types_.clear();
+  } else if (type.has_value() && std::ranges::count(types_, *type) == 0) {
     types_.push_back(*type);
   }
 }

@@ -48,7 +48,8 @@ struct BoundValues {
 // if every reading has it.
 class BoundReader {
  public:
-  // Types without a BoundType are passed over.
+  // Any text may be a value of a type without a BoundType, so such a type leaves nothing proven.
+  // The type "null" has no values, and is passed over.
   void AddType(std::string_view ducklake_type);
 
   // kBoundNotOfType, kBoundsReversed or none.
@@ -63,6 +64,7 @@ class BoundReader {
 
  private:
   std::vector<Type> types_;
+  bool has_unordered_type_ = false;
 };
 
 }  // namespace varve

@@ -64,7 +64,8 @@ class BucketsTest(ModelLakeTest):
         self.assertEqual(self.files_in(client, "1"), [11, 21])
 
     def test_a_wider_type_ends_pruning_only_if_its_hash_differs(self):
-        for kind, found in ("int64", [10]), ("float64", [10, 11]):
+        for kind, found in [("int64", [10]), ("decimal(18,0)", [10]), ("decimal(18,2)", [10, 11]),
+                            ("decimal(38,0)", [10, 11]), ("int128", [10, 11]), ("float64", [10, 11])]:
             with self.subTest(kind):
                 client = self.start()
                 self.fill(client, "bucket(2)", 10)

@@ -13,6 +13,8 @@ def rows_of(*values, column=1):
 
 
 class ModelLakeTest(LakeTest):
+    ducklake_version = "1.0"  # which DuckDB 1.5 can attach
+
     @classmethod
     def setUpClass(cls):
         pass  # no sample lake
@@ -23,7 +25,7 @@ class ModelLakeTest(LakeTest):
         self.catalog = f"--catalog={folder}/catalog"
         self.storage = Storage(folder / "main/t")
         self.storage.directory.mkdir(parents=True)
-        self.must("init", self.catalog, f"--data-path={folder}/")
+        self.must("init", self.catalog, f"--data-path={folder}/", f"--ducklake-version={self.ducklake_version}")
         self.server = self.serve(self.catalog, *flags)
         client = self.attach("lake")
         client.create()

@@ -82,15 +82,18 @@ class Reader:
         rows = self.select("SELECT column_id, contains_null, min_value, max_value FROM ducklake_table_column_stats")
         return {row[0]: row[1:] for row in rows}
 
-    def wrong_answers(self):
-        """Yields what DuckDB would conclude wrongly, each beginning with the name of the correction."""
+    def wrong_answers(self, in_past=True):
+        """Yields what DuckDB would conclude wrongly, each beginning with the name of the correction.
+
+        Only DuckDB 1.5 applies a table's statistics in the past.
+        """
         snapshots, bounds, counts = self.snapshots(), self.bounds(), self.counts()
         latest = self.columns(snapshots[-1])
         for at in snapshots:
             rows = self.rows(at)
             if len({row["row_id"] for row in rows}) < len(rows):
                 yield f"next-row-id: snapshot {at} has a row id twice"
-            for column, (kind, _) in self.columns(at).items():
+            for column, (kind, _) in self.columns(at).items() if in_past or at == snapshots[-1] else ():
                 if column in bounds and not allows(bounds[column], kind, [row[column] for row in rows]):
                     yield f"cover-bounds: {bounds[column]} of column {column} at snapshot {at}"
                 if rows and column in bounds and kind != latest.get(column, [kind])[0] in ("int32", "int64"):

@@ -144,11 +144,15 @@ TEST_F(ExactBounds, OfFloatsAreWrittenAnewForDoubles) {
     Must(tx().RegisterDataFiles(1, {&own, 1}).status());
     Must(tx().SetColumnType(1, 2, "float64"));
     Commit();
-    EXPECT_THAT(Cells("file_column_stats", {"min_value", "max_value"}),
-                ElementsAre("1.0000000149011609000e-01 | 2.5000005960464478000e-01",
-                            "-0.699999988079071 | nan", "-0.8999999761581421 | 0.5"));
-    // No bounds are right both for the past and for the present.
-    EXPECT_THAT(Cells("table_column_stats", {"min_value"}), ElementsAre("-"));
+    // DuckDB 1.5, which cannot attach version 1.1, would misread the bounds of the first file.
+    EXPECT_THAT(
+        Cells("file_column_stats", {"min_value", "max_value"}),
+        ElementsAre(version == "1.0" ? "1.0000000149011609000e-01 | 2.5000005960464478000e-01"
+                                     : "0.10000000149011612 | 0.25",
+                    "-0.699999988079071 | nan", "-0.8999999761581421 | 0.5"));
+    // For DuckDB 1.5, no bounds are right both for the past and for the present.
+    EXPECT_THAT(Cells("table_column_stats", {"min_value"}),
+                ElementsAre(version == "1.0" ? "-" : "-0.8999999761581421"));
   }
 }
 
