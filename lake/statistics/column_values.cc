@@ -40,6 +40,26 @@ bool HasMarkedBounds(const VisitedRow& statistics) {
          statistics.Value(file_stats::kMaxIsExact) == Datum::Bool(true);
 }
 
+// An added file, and a fold of it, may hold finer timestamps than its column. Readers round the
+// values, but DuckDB 2.0 compares the bounds unrounded. Rounded bounds would not hold either,
+// because the finer values show again once the column is widened.
+bool IsFinerThanColumn(const ColumnHistory& column, const DataFileFacts& file, const Datum& bound) {
+  constexpr size_t kMillisecondDigits = 3;
+  const auto is_too_coarse = [&](const ColumnHistory::Version& version) {
+    const bool has_seconds = version.type == "timestamp_s";
+    if ((!has_seconds && version.type != "timestamp_ms") || version.interval.end <= file.last_write)
+      return false;
+    const std::string_view text = bound.bytes();
+    const size_t point = text.find('.');
+    if (point == std::string_view::npos) return false;
+    const std::string_view digits =
+        text.substr(point + 1, text.find_first_not_of("0123456789", point + 1) - point - 1);
+    return digits.find_first_not_of('0', has_seconds ? 0 : kMillisecondDigits) !=
+           std::string_view::npos;
+  };
+  return !bound.is_null() && std::ranges::any_of(column.versions, is_too_coarse);
+}
+
 }  // namespace
 
 DataFileFacts DataFileFacts::Of(const VisitedRow& data_file) {
@@ -227,13 +247,17 @@ PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const Visite
     AddBounds({.is_exact = false}, file.interval, &range);
     return range;
   }
-  if (was_retyped_ || column_.may_hold_nans() || file.has_name_mapping) {
+  const bool is_finer =
+      IsFinerThanColumn(column_, file, row[kMin]) || IsFinerThanColumn(column_, file, row[kMax]);
+  if (was_retyped_ || column_.may_hold_nans() || file.has_name_mapping || is_finer) {
     const OwnedBounds stored = {.min = OwnedText(row[kMin]), .max = OwnedText(row[kMax])};
     const OwnedBounds retyped = BoundsUnderLatestType(file, statistics, stored);
     const bool may_have_other_type = file.has_name_mapping && !HasMarkedBounds(statistics);
     const OwnedBounds bounds =
-        WidenMisreadBounds(file.interval, range.has_nans(),
-                           may_have_other_type ? BoundsOfAddedFile(file, retyped) : retyped);
+        is_finer
+            ? OwnedBounds{.is_exact = false}
+            : WidenMisreadBounds(file.interval, range.has_nans(),
+                                 may_have_other_type ? BoundsOfAddedFile(file, retyped) : retyped);
     if (bounds.min != stored.min || bounds.max != stored.max) {
       const bool is_outdated = retyped.min != stored.min || retyped.max != stored.max;
       PossibleValues as_stored = range;

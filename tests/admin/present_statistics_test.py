@@ -194,6 +194,17 @@ class BothVersionsTest(ModelLakeTest):
                               null_count=0, min_value="2021-01-01 00:00:00+00", max_value="2021-01-01 00:00:00+00")
             self.assertEqual(client.select(FILE_BOUNDS), [(None, "infinity"), ("2021-01-01 00:00:00+00",) * 2])
 
+    def test_bounds_that_are_finer_than_their_column_are_forgotten(self):
+        self.ducklake_version = "1.1"
+        for kind, seconds, stays in [("timestamp_s", "00.777777", False), ("timestamp_ms", "00.777777", False),
+                                     ("timestamp_ms", "00.777", True), ("timestamp", "00.777777", True)]:
+            with self.subTest(kind=kind, seconds=seconds):
+                client, bound = self.start(), f"2020-01-01 00:00:{seconds}"
+                client.add_column(kind)
+                append(client, bound, bound)
+                kept = (bound, bound) if stays else (None, None)
+                self.assertEqual((client.select(FILE_BOUNDS), client.bounds()[2][1:]), ([kept], kept))
+
     def test_bounds_are_forgotten_when_a_column_becomes_json(self):
         for client in self.lakes():
             for kind in "blob", "timetz", "varchar":
