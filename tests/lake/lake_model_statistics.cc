@@ -142,6 +142,17 @@ std::string LakeModel::CheckColumnStats(const LakeRow& row) const {
   if (found == values_.end()) {
     return "the column never got a value";
   }
+  // In version 1.1 the statistics need only hold for live rows. The model knows that of files
+  // alone.
+  const bool holds_in_past =
+      Live("ducklake_metadata", {{"key", "version"}, {"value", "1.1"}}).empty();
+  const auto is_live = [&](const Values& values) {
+    const std::string& table = row.at("table_id");
+    return !Live("ducklake_column", {{"table_id", table}, {"column_id", row.at("column_id")}})
+                .empty() &&
+           !Live("ducklake_data_file", {{"table_id", table}, {"data_file_id", StrCat(values.file)}})
+                .empty();
+  };
   bool has_null = false;
   bool may_have_null = false;
   bool nulls_unknown = false;
@@ -151,7 +162,7 @@ std::string LakeModel::CheckColumnStats(const LakeRow& row) const {
   bool most_unknown = false;
   for (const Values& values : found->second) {
     may_have_null |= values.nulls != false;
-    if (!values.required) {
+    if (!values.required || !(holds_in_past || is_live(values))) {
       continue;
     }
     has_null |= values.nulls == true;
