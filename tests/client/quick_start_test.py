@@ -22,7 +22,7 @@ DEFAULT = THIRD_PARTY / "client-1.5.5/duckdb"
 SUMMARY = "SELECT count(*) AS n, max(id) AS last FROM lake.events"
 IN_PYTHON = """
 import duckdb, json, sys
-result = duckdb.connect().execute(sys.argv[1])
+result = duckdb.connect().execute("SET enable_progress_bar = false").execute(sys.argv[1])
 print(json.dumps([dict(zip((column[0] for column in result.description), row)) for row in result.fetchall()]))
 """
 

@@ -28,7 +28,7 @@ from unittest import mock
 lake = mock.MagicMock(varvelake.Lake)
 lake.__enter__.return_value = lake.branch.return_value = lake
 lake.__exit__.return_value = None
-lake.duckdb.return_value = duckdb.connect()
+lake.duckdb.return_value = duckdb.connect().execute("SET enable_progress_bar = false")
 varvelake.open = lambda *arguments, **options: lake
 exec(sys.argv[1])
 """
