@@ -25,7 +25,6 @@
 #include "interchange/export_statistics.h"
 #include "interchange/export_table_options.h"
 #include "interchange/export_version.h"
-#include "interchange/inlined_types.h"
 #include "interchange/location.h"
 #include "interchange/table_names.h"
 #include "interchange/tables/file_guard.h"
@@ -34,6 +33,7 @@
 #include "lake/hidden_columns.h"
 #include "lake/migrate/migration.h"
 #include "lake/shared_paths.h"
+#include "lake/statistics/inlined_values.h"
 #include "relations/ducklake_version.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
@@ -62,7 +62,7 @@ std::vector<size_t> ColumnsToWrite(const RelationSchema& relation) {
 }
 
 TargetTable DescribeTable(const RelationSchema& relation, const std::vector<size_t>& columns,
-                          const InlinedTypes& inlined_types) {
+                          const std::vector<StoredTree>& lake_columns) {
   TargetTable table{.name = relation.name, .primary_key = DeclaredKeyOf(relation)};
   const std::optional<InlinedName> inlined =
       relation.dynamic ? ParseInlinedName(relation.name) : std::nullopt;
@@ -76,11 +76,8 @@ TargetTable DescribeTable(const RelationSchema& relation, const std::vector<size
                         .is_builtin = !relation.dynamic && column.field < kFirstExtraField};
     target.is_inlined = has_inlined_rows && !relation.IsHandleColumn(i) &&
                         relation.begin_column != i && relation.end_column != i;
-    if (target.is_inlined) {
-      target.lake_type =
-          inlined_types.TypeOf(inlined->table_id, *inlined->schema_version, column.name);
-      target.holds_text = target.lake_type == "VARCHAR" || target.lake_type == "JSON";
-    }
+    const auto known = std::ranges::find(lake_columns, i, &StoredTree::position);
+    if (known != lake_columns.end()) target.lake_column = known->tree;
     table.columns.push_back(std::move(target));
   }
   return table;
@@ -183,11 +180,15 @@ class Exporter {
         paths_(*paths),
         summary_(*summary) {}
 
-  absl::Status Write(const RelationRef& relation, const InlinedTypes& inlined_types) {
+  absl::Status Write(const RelationRef& relation) {
     VARVE_ASSIGN_OR_RETURN(const RelationRef described, version_.Describe(relation));
     const std::vector<size_t> columns = ColumnsToWrite(*described);
+    std::vector<StoredTree> lake_columns;
+    if (IsInlinedRowsRelation(*relation)) {
+      VARVE_ASSIGN_OR_RETURN(lake_columns, StoredColumnsOf(CommitView(view_.state()), *relation));
+    }
     if (!described->absent) {
-      VARVE_RETURN_IF_ERROR(target_.BeginTable(DescribeTable(*described, columns, inlined_types)));
+      VARVE_RETURN_IF_ERROR(target_.BeginTable(DescribeTable(*described, columns, lake_columns)));
     }
     ScanOptions scan_options;
     scan_options.rows =
@@ -214,6 +215,9 @@ class Exporter {
       if (is_kept && (clone_ == nullptr || clone_->Adapt(*relation, row))) {
         corrections_.buckets.Adapt(*relation, row);
         VARVE_RETURN_IF_ERROR(version_.Adapt(*relation, row));
+        if (target_.inlined_storage().has_value()) {
+          VARVE_RETURN_IF_ERROR(version_.CheckInlinedValues(*relation, lake_columns, row));
+        }
         if (!described->absent) {
           VARVE_RETURN_IF_ERROR(WriteRow(*relation, columns, row));
         }
@@ -320,7 +324,6 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
       .has_lake_types = options.for_duckdb};
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<CatalogTarget> target,
                          OpenTarget(to, version.text(), dialect));
-  VARVE_ASSIGN_OR_RETURN(const InlinedTypes inlined_types, InlinedTypes::Load(view));
   std::optional<ExportFilter> filter;
   if (!options.history) {
     VARVE_ASSIGN_OR_RETURN(filter, ExportFilter::AtSnapshotOf(view));
@@ -341,7 +344,7 @@ absl::StatusOr<ExportSummary> ExportCatalog(const ReadView& view, std::string_vi
     // What a restored dump of an export brought along is written anew.
     if (IsMadeByExport(relation->name) || !corrections.inlining.KeepsRelation(*relation)) continue;
     if (!relation->absent && (!filter.has_value() || filter->KeepsRelation(*relation))) {
-      VARVE_RETURN_IF_ERROR(exporter.Write(relation, inlined_types));
+      VARVE_RETURN_IF_ERROR(exporter.Write(relation));
     }
   }
   VARVE_RETURN_IF_ERROR(exporter.GuardFiles());

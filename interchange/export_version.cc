@@ -5,9 +5,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
+#include "lake/codec/inlined_value.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -96,6 +98,13 @@ absl::Status ExportVersion::Adapt(const RelationSchema& relation, std::span<Datu
                  ? absl::OkStatus()
                  : CannotBe(
                        StrCat("schemas in schemas, as ", ShownName(text("schema_name")), " is"));
+    case kColumn: {
+      const DuckLakeType* const type = FindDuckLakeType(text("column_type"));
+      return type != nullptr && type->since == "1.1"
+                 ? CannotBe(StrCat("type ", type->name, ", which column ",
+                                   ShownName(text("column_name")), " has"))
+                 : absl::OkStatus();
+    }
     case kViewColumnTag:
       return value("value").is_null()
                  ? absl::OkStatus()
@@ -116,6 +125,25 @@ absl::Status ExportVersion::Adapt(const RelationSchema& relation, std::span<Datu
                  : absl::OkStatus();
     default: return absl::OkStatus();
   }
+}
+
+absl::Status ExportVersion::CheckInlinedValues(const RelationSchema& relation,
+                                               std::span<const StoredTree> columns,
+                                               std::span<const Datum> row) const {
+  if (!is_older_) return absl::OkStatus();
+  for (const auto& [position, column] : columns) {
+    if (row[position].is_null()) continue;
+    if (column.Contains("variant")) {
+      return absl::FailedPreconditionError(
+          StrCat("DuckLake 1.0 has inlined variants only in a DuckDB file, and column ",
+                 ShownName(column.name), " of ", relation.name,
+                 " has one; run ducklake_flush_inlined_data first"));
+    }
+    if (column.kind == ColumnTree::Kind::kLeaf) continue;
+    VARVE_RETURN_IF_ERROR(CheckReadableByDuckDb1(
+        column, TextOfInlined(relation.columns.column(position).type, row[position])));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace varve

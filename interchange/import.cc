@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "base/failpoint.h"
 #include "base/sql_lexer.h"
@@ -18,6 +20,8 @@
 #include "interchange/location.h"
 #include "interchange/table_rows.h"
 #include "interchange/user_tables.h"
+#include "lake/codec/inlined_value.h"
+#include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
@@ -48,6 +52,36 @@ absl::Status LoadUserTables(SourceDatabase& database, const ImportOptions& optio
     } else {
       summary->definitions.push_back(object);
     }
+  }
+  return absl::OkStatus();
+}
+
+// Returns the columns of an inlined table that are declared with a variant, each with its position
+// as its id. DuckDB's EXPORT DATABASE writes their values as text, which does not tell their types.
+std::vector<ColumnTree> ColumnsWithVariantsAsText(const RelationSchema& relation) {
+  std::vector<ColumnTree> found;
+  if (!ParseInlinedName(relation.name).has_value()) return found;
+  for (size_t i = 0; i < relation.columns.num_columns(); ++i) {
+    const ColumnSchema& declared = relation.columns.column(i);
+    std::optional<ColumnTree> column = ParseDuckDbType(declared.declared_type);
+    if (!column.has_value() || !column->Contains("variant")) continue;
+    column->id = static_cast<int64_t>(i);
+    column->name = declared.name;
+    found.push_back(*std::move(column));
+  }
+  return found;
+}
+
+absl::Status RefuseVariantsAsText(const RelationSchema& relation,
+                                  const std::vector<ColumnTree>& columns,
+                                  std::span<const Datum> values) {
+  for (const ColumnTree& column : columns) {
+    const Datum& value = values[column.id];
+    if (value.is_null() || PortableValueOf(column, TypeKind::kText, value).ok()) continue;
+    return absl::FailedPreconditionError(StrCat(
+        "column ", QuotedIfNeeded(column.name), " of ", relation.name,
+        " has a variant as text, which no client can read; import the DuckDB file itself, or "
+        "run ducklake_flush_inlined_data before you export it. --keep-anomalies takes the text"));
   }
   return absl::OkStatus();
 }
@@ -92,8 +126,11 @@ absl::StatusOr<ImportSummary> Load(CatalogSource& source, SourceDatabase& databa
     summary.dynamic_relations += relation->dynamic ? 1 : 0;
     const uint32_t origin = loader->AddOrigin(table.table->origin);
     progress.relation = table.table->name;
-    VARVE_RETURN_IF_ERROR(
-        ReadPlannedRows(from, table, [&](std::span<const Datum> values, uint64_t line) {
+    const std::vector<ColumnTree> variants =
+        options.keep_anomalies ? std::vector<ColumnTree>() : ColumnsWithVariantsAsText(*relation);
+    VARVE_RETURN_IF_ERROR(ReadPlannedRows(
+        from, table, [&](std::span<const Datum> values, uint64_t line) -> absl::Status {
+          VARVE_RETURN_IF_ERROR(RefuseVariantsAsText(*relation, variants, values));
           if (++progress.rows % kRowsPerProgress == 0) {
             progress.bytes = source.bytes_read();
             report();

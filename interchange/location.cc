@@ -110,6 +110,14 @@ std::string NewerDuckDbLibraryFor([[maybe_unused]] const absl::Status& refusal) 
 #endif
 }
 
+absl::Status PreferNewerDuckDbFor([[maybe_unused]] std::string_view spec) {
+#ifdef VARVE_HAS_DUCKDB
+  VARVE_ASSIGN_OR_RETURN(const Location parsed, ParseLocation(spec));
+  if (parsed.kind == Location::Kind::kDuckDb) return DuckDbConnection::PreferNewerRelease();
+#endif
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::unique_ptr<CatalogTarget>> OpenTarget(std::string_view spec,
                                                           std::string_view catalog_version,
                                                           const CsvDialect& dialect) {

@@ -30,6 +30,11 @@ std::string NewerDuckDbLibraryFor(const absl::Status& refusal);
 // The target with this schema, unless it names one itself; nullopt: such a target has no schemas.
 std::optional<std::string> WithDefaultSchema(std::string_view spec, std::string_view schema);
 
+// Makes this process write a DuckDB file with DuckDB 2.0, if `spec` names one and that release is
+// installed. Only it knows all types of DuckLake 1.1. A process can load one release, so this is
+// for a program that has not used DuckDB and ends after the export.
+absl::Status PreferNewerDuckDbFor(std::string_view spec);
+
 // Opens a place of the same forms for a catalog of a version of DuckLake, which says how inlined
 // values are stored. `dialect`: of CSV files.
 // Errors: AlreadyExists when something is there (a directory that is not empty, a file, a table of

@@ -5,7 +5,6 @@
 
 #include "base/status.h"
 #include "base/strings.h"
-#include "base/text.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -88,11 +87,6 @@ absl::StatusOr<std::vector<InlinedColumn>> ColumnsOfInlinedRows(const ReadView& 
     }
   }
   return found;
-}
-
-std::string TextOfInlined(const Type& stored, const Datum& value) {
-  return stored.physical() == PhysicalType::kBytes ? std::string(value.bytes())
-                                                   : ToText(stored, value);
 }
 
 }  // namespace varve

@@ -1,4 +1,4 @@
-// Which columns of its table a relation of inlined rows holds, and their values.
+// Which columns of its table a relation of inlined rows holds.
 //
 // The rows of ducklake_inlined_data_T_V are read with the columns that table T had when its schema
 // version V began (ducklake_schema_versions); by name, for only there is it the same. Columns keep
@@ -11,13 +11,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "base/datum.h"
-#include "base/type.h"
 #include "catalog/read_view.h"
 #include "relations/relation.h"
 
@@ -56,9 +53,5 @@ absl::StatusOr<std::vector<InlinedColumn>> ColumnsOfInlinedRows(const ReadView& 
 // ducklake_schema_versions has a row of the table: clients find by the last one where its inlined
 // rows go.
 absl::StatusOr<std::map<int64_t, SnapshotId>> LastColumnChanges(const ReadView& view);
-
-// The text of an inlined value. Catalogs kept in PostgreSQL or SQLite hold many types as text or
-// bytes: those are it. `stored` is the type of the relation's column; requires: not NULL.
-std::string TextOfInlined(const Type& stored, const Datum& value);
 
 }  // namespace varve

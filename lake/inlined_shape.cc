@@ -6,6 +6,7 @@
 
 #include "base/ducklake_type.h"
 #include "base/status.h"
+#include "lake/codec/inlined_value.h"
 
 namespace varve {
 namespace {
@@ -37,6 +38,10 @@ bool KeepsValues(const ShapeColumn& then, const ShapeColumn& now) {
 }
 
 }  // namespace
+
+bool ShapeColumn::prevents_inlining() const {
+  return PreventsInlining(type, parent < 0 ? std::string_view(name) : "");
+}
 
 bool InlinedShape::TakesInserts() const {
   for (size_t i = 0; i < current.size(); ++i) {

@@ -22,6 +22,9 @@ struct ShapeColumn {
   std::string name;
   std::string type;
 
+  // Returns whether DuckDB 1.5 inlines no rows of a table that has this column or field.
+  bool prevents_inlining() const;
+
   friend bool operator==(const ShapeColumn&, const ShapeColumn&) = default;
 };
 

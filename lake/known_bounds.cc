@@ -7,7 +7,7 @@
 #include "base/ducklake_type.h"
 #include "base/text.h"
 #include "lake/bounds_collector.h"
-#include "lake/inlined_columns.h"
+#include "lake/codec/inlined_value.h"
 
 namespace varve {
 namespace {

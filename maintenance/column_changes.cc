@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "lake/codec/inlined_value.h"
 #include "maintenance/fold_inputs.h"
 
 namespace varve {
@@ -48,8 +49,8 @@ bool ColumnChanges::IsFillable(const ColumnHistory& column) const {
   // Readers do not agree on whether that is a text.
   const auto spells_null = [](const auto& version) { return version.initial_default == "NULL"; };
   if (std::ranges::any_of(column.versions, spells_null)) return false;
-  // The text of a blob's default is not its bytes.
-  if (initial != "NULL" && (column.parent || column.was_retyped() || column.type() == "blob")) {
+  // The text of the default of a blob or a variant is not its bytes.
+  if (initial != "NULL" && (column.parent || column.was_retyped() || IsBinaryType(column.type()))) {
     return false;
   }
   return std::ranges::all_of(columns_, [&](const auto& entry) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <cmath>
 #include <optional>
 #include <utility>
 
@@ -10,7 +9,8 @@
 #include "base/strings.h"
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
-#include "lake/inlined_columns.h"
+#include "lake/codec/inlined_value.h"
+#include "maintenance/column_trees.h"
 
 namespace varve {
 namespace {
@@ -95,14 +95,6 @@ absl::Status KeepDeleteFileAt(SnapshotId snapshot, TableFile* file) {
   if (file->delete_files.size() != 1) return InputHasChanged();
   file->delete_files.front().end = kNoEnd;
   return absl::OkStatus();
-}
-
-// PostgreSQL's text of a NaN has no sign, but DuckDB reads an inlined one in binary.
-std::string ExactTextOf(const Type& stored, const Datum& value) {
-  const bool is_negative_nan = stored.physical() == PhysicalType::kFloat64 &&
-                               std::isnan(value.float64_value()) &&
-                               std::signbit(value.float64_value());
-  return is_negative_nan ? "-nan" : TextOfInlined(stored, value);
 }
 
 // The rows of a file that such a snapshot ends are not deleted, but lie in another.
@@ -199,16 +191,24 @@ absl::StatusOr<bool> DescribeInlinedRows(const ReadView& view, const InlinedRows
   AddColumns(inlined.columns, -1, input->mutable_columns());
   VARVE_ASSIGN_OR_RETURN(const std::vector<size_t> positions, StoredColumnsOf(relation, *input));
   size_t bytes = 0;
+  std::vector<ColumnTree> columns;
+  for (const proto::FoldColumn& column : input->columns()) columns.push_back(TreeOf(column));
+  absl::Status status;
   const auto add = [&](const VisitedRow& row) {
     if (!is_chosen(row)) return false;
     versions->push_back({std::string(row.version().handle), row.begin(), row.end()});
     proto::FoldInlinedRow& sent = *input->add_inlined_rows();
     sent.set_row_id(row.Key(0));
     sent.set_begin(static_cast<int64_t>(row.begin()));
-    for (const size_t position : positions) {
+    for (size_t i = 0; i < positions.size(); ++i) {
       proto::FoldValue& value = *sent.add_values();
-      if (row.Value(position).is_null()) continue;
-      value.set_text(ExactTextOf(relation.columns.column(position).type, row.Value(position)));
+      const Datum& stored = row.Value(positions[i]);
+      if (stored.is_null()) continue;
+      absl::StatusOr<std::string> portable =
+          PortableValueOf(columns[i], relation.columns.column(positions[i]).type, stored);
+      status = portable.status();
+      if (!status.ok()) return true;
+      value.set_text(*std::move(portable));
     }
     bytes += sent.SpaceUsedLong();
     return bytes >= kMostInlinedBytes || versions->size() >= kMostInlinedRows;
@@ -216,6 +216,7 @@ absl::StatusOr<bool> DescribeInlinedRows(const ReadView& view, const InlinedRows
   VARVE_ASSIGN_OR_RETURN(const bool is_full, CommitView(view.state())
                                                  .AnyRow(CommitView::Side::kBefore, relation.id, {},
                                                          VersionSet::kBoth, add));
+  VARVE_RETURN_IF_ERROR(status);
   input->set_rows(input->inlined_rows_size());
   input->set_partial_max(static_cast<int64_t>(view.last_snapshot()));
   return !is_full;

@@ -5,7 +5,7 @@ set -euo pipefail
 
 # Each folder of sources, the lowest first. A folder within a room has a place of its own.
 order='base base/datetime mvcc columnar/encoding columnar relations store store/refs store/load tiers
-  catalog catalog/upkeep objects lake/inspect lake/files lake lake/statistics lake/pruning lake/protect lake/access lake/migrate lake/retract lake/verify lake/guard lake/heal lake/client lake/commit
+  catalog catalog/upkeep objects lake/codec lake/inspect lake/files lake lake/statistics lake/pruning lake/protect lake/access lake/migrate lake/retract lake/verify lake/guard lake/heal lake/client lake/commit
   interchange/tables interchange/csv interchange/postgres interchange/sqlite interchange/duckdb interchange/heal interchange interchange/checkpoint
   compat replication refs refs/merge maintenance maintenance/worker maintenance/client iceberg admin
   capi

@@ -85,6 +85,7 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
     return UsageError("--for applies only to --to=csv:DIR");
   }
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
+  VARVE_RETURN_IF_ERROR(AsRefusal(AsUsageError(PreferNewerDuckDbFor(FLAGS_to))));
   VARVE_ASSIGN_OR_RETURN(const ReadView view, ChosenView(*catalog));
   Progress progress;
   ExportOptions options;

@@ -7,8 +7,8 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
-#include "interchange/tables/exported_text.h"
-#include "interchange/tables/storage_types.h"
+#include "lake/codec/inlined_value.h"
+#include "lake/codec/variant_encoding.h"
 
 namespace varve {
 namespace {
@@ -18,19 +18,9 @@ namespace fs = std::filesystem;
 constexpr std::string_view kFilledDirectory = "tables";
 
 // DuckLake's own columns in PostgreSQL's spelling, others as they were declared.
-std::string SqlTypeIn(const TargetColumn& column, bool has_lake_types) {
-  if (has_lake_types && !column.lake_type.empty()) {
-    return column.lake_type;
-  }
-  return column.is_builtin ? PostgresStorage(column, /*plain_inlined_types=*/true).sql_type
-                           : column.SqlType();
-}
-
-// Every byte as \xNN, whatever it is.
-void AppendEscapedBytes(std::string_view bytes, std::string* out) {
-  for (const char byte : bytes) {
-    StrAppend(out, "\\x", BytesToHexString({&byte, 1}));
-  }
+absl::StatusOr<std::string> SqlTypeIn(const TargetColumn& column, bool has_lake_types) {
+  if (has_lake_types && column.lake_column.has_value()) return DuckDbTypeOf(*column.lake_column);
+  return column.is_builtin ? PostgresTypeOf(column.type, column.declared_type) : column.SqlType();
 }
 
 }  // namespace
@@ -74,20 +64,27 @@ absl::Status CsvTarget::BeginTable(const TargetTable& table) {
   VARVE_ASSIGN_OR_RETURN(file_, FileWriter::Create(StrCat(directory_, "/", table.name, ".csv")));
   types_.clear();
   holds_text_.clear();
+  variant_columns_.clear();
   StrAppend(&schema_sql_, "\nCREATE TABLE ", QuoteSqlName(table.name), " (");
   std::string_view separator = "\n";
   for (const TargetColumn& column : table.columns) {
-    StrAppend(&schema_sql_, separator, "    ", QuoteSqlName(column.name), " ",
-              SqlTypeIn(column, dialect_.has_lake_types), column.not_null ? " NOT NULL" : "");
+    VARVE_ASSIGN_OR_RETURN(const std::string type, SqlTypeIn(column, dialect_.has_lake_types));
+    StrAppend(&schema_sql_, separator, "    ", QuoteSqlName(column.name), " ", type,
+              column.not_null ? " NOT NULL" : "");
     separator = ",\n";
     if (!types_.empty()) {
       file_->buffer().push_back(',');
     }
     AppendCsvField(column.name, &file_->buffer());
+    if (dialect_.has_lake_types && column.has_variants()) {
+      variant_columns_.emplace_back(types_.size(),
+                                    StrCat(QuoteSqlName(column.name), " of ", table.name));
+    }
     types_.push_back(column.type);
-    holds_text_.push_back(dialect_.has_lake_types && column.is_inlined &&
-                          column.type.physical() == PhysicalType::kBytes &&
-                          !EqualsIgnoreCase(column.lake_type, "BLOB"));
+    holds_text_.push_back(
+        dialect_.has_lake_types && column.is_inlined &&
+        column.type.physical() == PhysicalType::kBytes &&
+        !(column.lake_column.has_value() && IsBinaryType(column.lake_column->type)));
   }
   file_->buffer().push_back('\n');
   if (!table.primary_key.empty()) {
@@ -108,6 +105,12 @@ absl::Status CsvTarget::BeginTable(const TargetTable& table) {
 }
 
 absl::Status CsvTarget::AddRow(std::span<const Datum> values) {
+  for (const auto& [position, name] : variant_columns_) {
+    if (values[position].is_null()) continue;
+    return absl::FailedPreconditionError(StrCat("column ", name,
+                                                " has an inlined variant, which DuckDB cannot load "
+                                                "from a CSV file; export to duckdb:FILE instead"));
+  }
   std::string& out = file_->buffer();
   for (size_t i = 0; i < values.size(); ++i) {
     if (i > 0) {
@@ -128,9 +131,9 @@ absl::Status CsvTarget::AddRow(std::span<const Datum> values) {
       default:
         text_.clear();
         if (types_[i].kind() == TypeKind::kBlob && dialect_.blob_text == BlobText::kEscaped) {
-          AppendEscapedBytes(values[i].bytes(), &text_);
+          text_ = EscapedBlobText(values[i].bytes());
         } else {
-          AppendExportedText(types_[i], values[i], &text_);
+          AppendExactText(types_[i], values[i], &text_);
         }
         AppendCsvField(text_, &out);
         break;

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/text.h"
@@ -44,6 +45,8 @@ class CsvTarget : public CatalogTarget {
   std::unique_ptr<FileWriter> file_;
   std::vector<Type> types_;
   std::vector<bool> holds_text_;  // bytes that are texts of the lake
+  // This has the position and the description of each column that must have only NULLs.
+  std::vector<std::pair<size_t, std::string>> variant_columns_;
   CsvDialect dialect_;
   std::string schema_sql_;
   std::string load_sql_;  // empty unless for DuckDB

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <optional>
 
 #include "absl/strings/cord.h"
 #include "base/sql_lexer.h"
@@ -12,6 +13,8 @@
 #include "interchange/duckdb/duckdb_library.h"
 #include "interchange/tables/declared_types.h"
 #include "interchange/tables/script_objects.h"
+#include "lake/codec/inlined_value.h"
+#include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
@@ -50,7 +53,7 @@ absl::Status AttachError(const absl::Status& status, const std::string& path,
 std::string Projection(const SourceColumn& column, const std::string& stored) {
   const std::string name = QuoteSqlName(column.name);
   if (stored == "VARIANT") {
-    // Its text alone would not tell a number from a text.
+    // This is one of the owner's tables. Its text alone would not tell a number from a text.
     return StrCat("CAST(CAST(", name, " AS JSON) AS VARCHAR)");
   }
   if (stored == "TIMESTAMP WITH TIME ZONE") {
@@ -203,11 +206,39 @@ absl::Status DuckDbSource::ListTables() {
           !type.empty()) {
         column.declared_type = std::string(type);
       }
-      projections_[table.name].push_back(Projection(column, stored));
+      const std::optional<ColumnTree> type =
+          ParseInlinedName(table.name).has_value() ? ParseDuckDbType(stored) : std::nullopt;
+      if (!type.has_value() || !type->Contains("variant")) {
+        projections_[table.name].push_back(Projection(column, stored));
+        continue;
+      }
+      VARVE_RETURN_IF_ERROR(CheckVariantsCanBeServed(table.name, column.name));
+      // An export has noted how Varve had declared the column, which is kept if it fits.
+      const TypeKind kind = IsBinaryType(type->type) ? TypeKind::kBlob : TypeKind::kVarchar;
+      if (TypeFromDeclaration(column.declared_type).kind() != kind) {
+        column.declared_type = TypeName(kind);
+      }
+      projections_[table.name].push_back(EncodeInlinedSql(*type, QuoteSqlName(column.name)));
     }
     AddTable(std::move(table));
   }
   return absl::OkStatus();
+}
+
+absl::Status DuckDbSource::CheckVariantsCanBeServed(const std::string& table,
+                                                    const std::string& column) {
+  const std::string schema = StrCat("lake.", QuoteSqlName(schema_), ".");
+  return connection_->Query(
+      StrCat("SELECT value::VARCHAR FROM ", schema, "ducklake_metadata WHERE key = 'version' AND ",
+             "(value = '1.0' OR value LIKE '0.%') AND EXISTS (FROM ", schema, QuoteSqlName(table),
+             " WHERE ", QuoteSqlName(column), " IS NOT NULL)"),
+      [&](std::span<const SourceValue> row) {
+        return absl::FailedPreconditionError(StrCat(
+            "DuckLake ", row[0].text, " has inlined variants only in a DuckDB file, and column ",
+            QuotedIfNeeded(column), " of ", table,
+            " has one; run ducklake_flush_inlined_data on the source first. If the table was "
+            "dropped, expire its snapshots"));
+      });
 }
 
 absl::Status DuckDbSource::ListObjects() {

@@ -30,6 +30,9 @@ class DuckDbSource : public SourceDatabase {
   DuckDbSource(std::unique_ptr<DuckDbConnection> connection, const std::string& path);
   absl::Status ChooseSchema(const std::string& path, const std::string& named);
   absl::Status ListTables();
+  // Fails with FailedPrecondition if the inlined column has values, and the lake is of a version
+  // whose clients would misread them (lake/codec/inlined_value.h).
+  absl::Status CheckVariantsCanBeServed(const std::string& table, const std::string& column);
   absl::Status ListObjects();
   // The condition on DuckDB's listings.
   std::string InSchema() const;

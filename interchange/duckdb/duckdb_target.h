@@ -27,8 +27,10 @@ class DuckDbTarget : public CatalogTarget {
 
  private:
   explicit DuckDbTarget(std::unique_ptr<WorkDirectory> work) : work_(std::move(work)) {}
+  // Returns the text that DuckDB is given for an inlined value. The lake must know the column.
+  absl::StatusOr<std::string> InlinedTextOf(const TargetColumn& column, const Datum& value) const;
   // The type a column gets.
-  std::string SqlTypeOf(const TargetColumn& column);
+  absl::StatusOr<std::string> SqlTypeOf(const TargetColumn& column);
   // Puts the rows that were added into the table.
   absl::Status WriteRows();
 
@@ -37,9 +39,8 @@ class DuckDbTarget : public CatalogTarget {
   std::unique_ptr<DuckDbRows> rows_;
   std::string table_;
   std::string insert_;
-  std::vector<Type> types_;
+  std::vector<TargetColumn> columns_;
   std::vector<DuckDbRows::Column> forms_;
-  std::vector<std::string> names_;
   std::string text_;
   std::vector<std::vector<std::string>> remembered_;  // table, column, declared type
 };

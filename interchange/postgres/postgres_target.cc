@@ -8,7 +8,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "interchange/tables/declared_types.h"
-#include "interchange/tables/exported_text.h"
+#include "lake/codec/inlined_value.h"
 
 namespace varve {
 namespace {
@@ -135,7 +135,7 @@ absl::Status PostgresTarget::AddRow(std::span<const Datum> values) {
       AppendCopyText(values[i].bytes(), &buffer_);
     } else {
       text_.clear();
-      AppendExportedText(types_[i], values[i], &text_);
+      AppendExactText(types_[i], values[i], &text_);
       if (storages_[i].sql_type.starts_with("date") ||
           storages_[i].sql_type.starts_with("timestamp")) {
         RespellEra(&text_);

@@ -8,7 +8,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "interchange/tables/declared_types.h"
-#include "interchange/tables/exported_text.h"
+#include "lake/codec/inlined_value.h"
 #include "store/durable_file.h"
 
 namespace varve {
@@ -113,7 +113,7 @@ absl::Status SqliteTarget::AddRow(std::span<const Datum> values) {
       }
     } else {
       texts_[i].clear();
-      AppendExportedText(types_[i], values[i], &texts_[i]);
+      AppendExactText(types_[i], values[i], &texts_[i]);
       sqlite3_bind_text64(insert_->get(), place, texts_[i].data(), texts_[i].size(), SQLITE_STATIC,
                           SQLITE_UTF8);
     }

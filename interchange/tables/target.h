@@ -17,6 +17,7 @@
 #include "base/type.h"
 #include "interchange/tables/file_guard.h"
 #include "lake/client/flush_positions.h"
+#include "lake/codec/inlined_value.h"
 
 namespace varve {
 
@@ -30,11 +31,12 @@ struct TargetColumn {
   bool not_null = false;
   bool is_builtin = false;  // one of DuckLake's own columns, whose type every reader knows
   bool is_inlined = false;  // a user's column in a table of inlined rows
-  // The lake knows the inlined column as varchar or json, whatever bytes or text hold it here.
-  bool holds_text = false;
-  // The type under which the lake knows the inlined column, as DuckDB spells it; empty: unknown.
-  std::string lake_type = {};
+  // This is the lake's column that an inlined one holds, if the lake knows it.
+  std::optional<ColumnTree> lake_column = {};
 
+  // Returns whether the lake knows the column as a string, whatever bytes or text hold it here.
+  bool holds_text() const { return lake_column.has_value() && IsStringType(lake_column->type); }
+  bool has_variants() const { return lake_column.has_value() && lake_column->Contains("variant"); }
   std::string SqlType() const { return declared_type.empty() ? TypeName(type) : declared_type; }
 };
 

@@ -81,6 +81,10 @@ absl::Status ReconcileChanges(const FaultContext& context) {
                               context.contradiction);
 }
 
+absl::Status CheckInlinedValuesOfClient(const FaultContext& context) {
+  return CheckNestedValues(CommitView(context.rows), context.pending.client);
+}
+
 absl::Status ReportContradiction(const FaultContext& context) {
   return *context.contradiction;
 }
@@ -262,7 +266,7 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .phase = FaultPhase::kRefusal,
      .triggers = {kAnyInlinedTable},
      .after = "unreadable-values",
-     .run = OnCommit<CheckNestedValues>},
+     .run = CheckInlinedValuesOfClient},
     {.name = "hidden-column",
      .clients = "DuckDB 1.5 and 2.0",
      .phase = FaultPhase::kRefusal,

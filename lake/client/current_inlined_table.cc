@@ -13,41 +13,14 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
+#include "lake/codec/inlined_value.h"
 #include "lake/definitions.h"
-#include "lake/inlinable.h"
 #include "lake/inlined_shape.h"
 #include "relations/ducklake_version.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
 namespace {
-
-// As DuckDB declares the column in a PostgreSQL catalog.
-std::string PostgresDeclarationOf(std::string_view ducklake_type) {
-  if (ducklake_type == "timetz") return "time with time zone";
-  if (!HasBounds(ducklake_type)) return "character varying";
-  switch (TypeOfColumn(ducklake_type).kind()) {
-    case TypeKind::kBoolean: return "boolean";
-    case TypeKind::kInt8:
-    case TypeKind::kInt16: return "smallint";
-    case TypeKind::kUInt8:
-    case TypeKind::kUInt16:
-    case TypeKind::kInt32: return "integer";
-    case TypeKind::kUInt32:
-    case TypeKind::kInt64: return "bigint";
-    case TypeKind::kFloat32: return "real";
-    case TypeKind::kFloat64: return "double precision";
-    case TypeKind::kDecimal:
-      return StrCat("numeric", ducklake_type.substr(ducklake_type.find('(')));
-    case TypeKind::kTime: return "time without time zone";
-    case TypeKind::kInterval: return "interval";
-    case TypeKind::kUuid: return "uuid";
-    case TypeKind::kVarchar:
-    case TypeKind::kJson:
-    case TypeKind::kBlob: return "bytea";
-    default: return "character varying";
-  }
-}
 
 // nullopt: clients inline no rows of such a table.
 std::optional<std::vector<ColumnSchema>> ColumnsOfSuccessor(const RelationSchema& outdated,
@@ -57,7 +30,7 @@ std::optional<std::vector<ColumnSchema>> ColumnsOfSuccessor(const RelationSchema
   // The library and importers of other databases keep values in their own types.
   const bool has_postgres_types = columns.front().declared_type == "bigint";
   for (const ShapeColumn& column : shape) {
-    if (PreventsInlining(column)) return std::nullopt;
+    if (column.prevents_inlining()) return std::nullopt;
     if (column.parent >= 0) continue;
     const bool is_taken = std::ranges::any_of(columns, [&](const ColumnSchema& other) {
       return EqualsIgnoreCase(other.name, column.name);
@@ -65,7 +38,7 @@ std::optional<std::vector<ColumnSchema>> ColumnsOfSuccessor(const RelationSchema
     if (is_taken) return std::nullopt;
     ColumnSchema& added = columns.emplace_back();
     added.name = column.name;
-    if (has_postgres_types) added.declared_type = PostgresDeclarationOf(column.type);
+    if (has_postgres_types) added.declared_type = PostgresTypeOfInlined(column.type);
     added.type =
         has_postgres_types ? TypeFromDeclaration(added.declared_type) : TypeOfColumn(column.type);
   }

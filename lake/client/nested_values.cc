@@ -12,11 +12,11 @@
 
 namespace varve {
 
-absl::Status CheckNestedValues(const CommitView& commit) {
+absl::Status CheckNestedValues(const CommitView& commit, ClientKind client) {
   if (!commit.adds_one_snapshot()) return absl::OkStatus();
   for (const RelationRef& relation : commit.ChangedRelations()) {
     if (!IsInlinedRowsRelation(*relation)) continue;
-    MisreadValueFinder finder(&commit);
+    MisreadValueFinder finder(&commit, {.is_read_by_duckdb_1 = client == ClientKind::kDuckDb15});
     VARVE_RETURN_IF_ERROR(
         commit.ForEachWritten(relation->id, [&](const VisitedRow& row) -> absl::Status {
           if (row.begin() != commit.last_snapshot(CommitView::Side::kAfter))

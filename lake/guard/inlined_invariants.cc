@@ -5,9 +5,8 @@
 #include <string>
 
 #include "base/strings.h"
+#include "lake/codec/inlined_value.h"
 #include "lake/guard/invariant_parts.h"
-#include "lake/inlinable.h"
-#include "lake/inlined_columns.h"
 #include "lake/inlined_shape.h"
 #include "relations/inlined_names.h"
 
@@ -51,7 +50,7 @@ void RequireCurrentShape(InvariantCheck* check, int64_t table, const RelationSch
   const auto width = [](const std::vector<ShapeColumn>& columns) {
     return std::ranges::count_if(columns, [](const ShapeColumn& one) { return one.parent < 0; });
   };
-  if (std::ranges::any_of(shape.current, PreventsInlining) &&
+  if (std::ranges::any_of(shape.current, &ShapeColumn::prevents_inlining) &&
       width(shape.current) > width(shape.made_for))
     return;
   check->Refuse({.rule = InfoOf(Rule::kInlinedColumnsDiffer).name,

@@ -1,4 +1,4 @@
-// Tables of inlined rows: their own columns are renamed.
+// Tables of inlined rows: their own columns are renamed, and their strings are served as bytea.
 
 #include <optional>
 #include <utility>
@@ -7,9 +7,12 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/action.h"
+#include "catalog/commit_view.h"
+#include "lake/codec/inlined_value.h"
 #include "lake/definitions.h"
 #include "lake/migrate/rules.h"
 #include "lake/migrate/steps.h"
+#include "lake/statistics/inlined_values.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -84,6 +87,26 @@ absl::StatusOr<bool> IsLeftBehind(const Migration& migration, const RelationRef&
   return !rows.valid();
 }
 
+// DuckLake 0.3 and some other clients declare an inlined string as varchar, and DuckDB 2.0 reads
+// only a bytea. Without a declaration, a column is served as DuckDB would declare it, with the same
+// bytes. This returns whether it has removed one from `described`.
+absl::StatusOr<bool> UndeclareStrings(const ReadView& view, const RelationSchema& relation,
+                                      RelationSchema* described) {
+  if (!IsInlinedRowsRelation(relation)) return false;
+  VARVE_ASSIGN_OR_RETURN(const std::vector<StoredTree> stored,
+                         StoredColumnsOf(CommitView(view.state()), relation));
+  std::vector<ColumnSchema> columns = described->columns.columns();
+  bool has_removed = false;
+  for (const auto& [position, tree] : stored) {
+    ColumnSchema& column = columns[position];
+    if (IsStringType(tree.type) && column.type.kind() == TypeKind::kVarchar) {
+      has_removed |= !std::exchange(column.declared_type, {}).empty();
+    }
+  }
+  described->columns = Schema(std::move(columns));
+  return has_removed;
+}
+
 }  // namespace
 
 absl::Status RenameInlinedColumns(const Migration& migration) {
@@ -108,7 +131,9 @@ absl::Status RenameInlinedColumns(const Migration& migration) {
                                TableText(migration.view, row.Int(0), *relation));
         const absl::StatusOr<bool> differs = RenameSystemColumns(table, &described);
         if (differs.ok()) {
-          if (*differs) {
+          VARVE_ASSIGN_OR_RETURN(const bool is_retyped,
+                                 UndeclareStrings(migration.view, *relation, &described));
+          if (*differs || is_retyped) {
             renamed.push_back(std::move(described));
           }
           return absl::OkStatus();

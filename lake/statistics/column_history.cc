@@ -195,7 +195,8 @@ absl::StatusOr<ColumnHistories> ReadColumnHistories(const CommitView& lake, Comm
         if (const int64_t parent = row.Int("parent_column"); parent >= 0) column.parent = parent;
         ColumnHistory::Version version{.interval = {.begin = row.begin(), .end = row.end()},
                                        .name = std::string(row.Text("column_name")),
-                                       .type = TypeToStore(row.Text("column_type"))};
+                                       .type = TypeToStore(row.Text("column_type")),
+                                       .order = row.Int("column_order")};
         if (const Datum& value = row.Value("initial_default"); !value.is_null()) {
           version.initial_default = value.bytes();
         }

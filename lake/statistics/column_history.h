@@ -30,6 +30,7 @@ struct ColumnHistory {
     std::string name;
     std::string type;  // in lower case
     std::optional<std::string> initial_default;
+    int64_t order = 0;  // This is its column_order.
   };
 
   int64_t id = 0;

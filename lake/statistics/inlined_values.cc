@@ -9,7 +9,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "lake/inlined_columns.h"
+#include "lake/codec/inlined_value.h"
+#include "lake/codec/nested_text.h"
 #include "relations/inlined_names.h"
 
 namespace varve {
@@ -29,6 +30,10 @@ class SchemaAtSnapshot {
         top_level_.try_emplace(AsciiStrToLower(version->name), &column);
       }
     }
+    for (auto& [parent, fields] : fields_) {
+      std::ranges::stable_sort(
+          fields, {}, [&](const ColumnHistory* field) { return field->At(snapshot)->order; });
+    }
   }
 
   // Null: the relation holds no column of the lake table there.
@@ -41,11 +46,11 @@ class SchemaAtSnapshot {
   // A column has one parent, so no cycle leads down from a top-level column.
   ColumnTree TreeOf(const ColumnHistory& column, std::set<int64_t>* ids) const {
     const ColumnHistory::Version& version = *column.At(snapshot_);
-    ColumnTree tree{.id = column.id, .name = version.name, .type = version.type};
+    ColumnTree tree{.id = column.id,
+                    .kind = ColumnTree::KindOf(version.type),
+                    .name = version.name,
+                    .type = version.type};
     ids->insert(column.id);
-    if (version.type == "struct") tree.kind = ColumnTree::Kind::kStruct;
-    if (version.type == "list") tree.kind = ColumnTree::Kind::kList;
-    if (version.type == "map") tree.kind = ColumnTree::Kind::kMap;
     const auto fields = fields_.find(column.id);
     if (tree.kind == ColumnTree::Kind::kLeaf || fields == fields_.end()) return tree;
     for (const ColumnHistory* field : fields->second) tree.fields.push_back(TreeOf(*field, ids));
@@ -73,12 +78,17 @@ absl::StatusOr<SnapshotId> SchemaSnapshotOf(const CommitView& lake, CommitView::
   if (changes.size() == 1) return *changes.begin();
   const InlinedName name = *ParseInlinedName(relation.name);
   std::optional<SnapshotId> begin;
-  VARVE_RETURN_IF_ERROR(lake.ForEachRow(side, kSchemaVersions,
-                                        {name.table_id, *name.schema_version}, VersionSet::kLive,
-                                        [&](const VisitedRow& row) {
-                                          begin = std::min(begin.value_or(kNoEnd), row.begin());
-                                          return absl::OkStatus();
-                                        }));
+  const auto take_begin = [&](const VisitedRow& row) {
+    if (row.Key(1) == *name.schema_version) begin = std::min(begin.value_or(kNoEnd), row.begin());
+    return absl::OkStatus();
+  };
+  // Before DuckLake 1.0, a schema version belongs to the whole lake and not to one table.
+  const RelationRef versions = lake.relations(side).FindById(kSchemaVersions);
+  VARVE_RETURN_IF_ERROR(
+      versions->IsAbsentColumn(*versions->columns.Find("table_id"))
+          ? lake.ForEachRow(side, kSchemaVersions, {}, VersionSet::kLive, take_begin)
+          : lake.ForEachRow(side, kSchemaVersions, {name.table_id, *name.schema_version},
+                            VersionSet::kLive, take_begin));
   if (begin.has_value()) return *begin;
   const auto fits = std::ranges::find_if(changes, [&](SnapshotId snapshot) {
     const SchemaAtSnapshot shown(columns, snapshot);

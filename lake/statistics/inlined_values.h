@@ -11,9 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/commit_view.h"
+#include "lake/codec/column_tree.h"
 #include "lake/statistics/column_history.h"
 #include "lake/statistics/column_values.h"
-#include "lake/statistics/nested_text.h"
 
 namespace varve {
 

@@ -1,17 +1,17 @@
 #include "lake/statistics/misread_values.h"
 
 #include <cassert>
-#include <cstdint>
 #include <regex>
-#include <set>
 #include <utility>
 
 #include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/text.h"
-#include "lake/nested_spelling.h"
-#include "lake/statistics/nested_text.h"
+#include "lake/codec/inlined_value.h"
+#include "lake/codec/nested_spelling.h"
+#include "lake/codec/nested_text.h"
+#include "lake/codec/variant_encoding.h"
 
 namespace varve {
 namespace {
@@ -56,7 +56,7 @@ std::optional<MisreadValue> InspectScalar(const StoredTree& column, std::string_
   MisreadValue value{.position = column.position, .is_nested = false};
   const std::string& name = column.tree.type;
   const bool is_number = name.starts_with("uint") || name == "int128";
-  if (name == "varchar" || name == "json") {
+  if (IsStringType(name)) {
     if (!IsValidUtf8(text)) value.cause = "it is not UTF-8";
   } else if (name == "date" || name.starts_with("time") || is_number ||
              column.tree.kind != ColumnTree::Kind::kLeaf) {
@@ -72,39 +72,61 @@ std::optional<MisreadValue> InspectScalar(const StoredTree& column, std::string_
   return value.cause.empty() ? std::nullopt : std::optional(std::move(value));
 }
 
-void CollectJsonElements(const ColumnTree& column, std::set<int64_t>* ids) {
-  for (const ColumnTree& field : column.fields) {
-    if (column.kind == ColumnTree::Kind::kList && field.type == "json") ids->insert(field.id);
-    CollectJsonElements(field, ids);
+// A variant is in a column of text if Varve 0.5 imported its table from a DuckDB file.
+std::optional<MisreadValue> InspectVariantAsText(const StoredTree& column, std::string_view text) {
+  if (IsEncodedVariant(BytesOfBlobText(text, BlobText::kEscaped).value_or(""))) return std::nullopt;
+  MisreadValue value{.position = column.position,
+                     .cause = "it is the text of a variant, and not its binary encoding",
+                     .is_nested = false};
+  // The client takes the column for a bytea, and so it inserts PostgreSQL's text of the bytes.
+  if (const auto bytes = BytesOfBlobText(text, BlobText::kHex);
+      IsEncodedVariant(bytes.value_or(""))) {
+    value.cause = "its bytes are written in PostgreSQL's notation";
+    value.respelled = EscapedBlobText(*bytes);
   }
+  return value;
 }
 
-// DuckDB reads a JSON[] as one JSON array, so only elements that it writes without quotes survive.
-bool HasMisreadJsonList(const ColumnTree& column, std::string_view text) {
-  std::set<int64_t> elements;
-  CollectJsonElements(column, &elements);
-  if (elements.empty()) return false;
-  bool is_misread = false;
-  ForEachLeafValue(column, text, [&](int64_t leaf, std::optional<std::string_view> value) {
-    is_misread |= elements.contains(leaf) && value != "true" && value != "false" &&
-                  !ParseNumber<double>(value.value_or("")).has_value();
-  });
-  return is_misread;
+std::string_view CauseOf(NestedFault fault) {
+  switch (fault) {
+    case NestedFault::kNone:
+    case NestedFault::kUnknownSpelling: return "";
+    case NestedFault::kJsonList: return "a JSON[] in it is not written as a JSON array";
+    case NestedFault::kBlob: return "a blob in it has a malformed escape";
+    case NestedFault::kVariant: return "a variant in it is not in its binary encoding";
+  }
+  return "";
 }
 
-// nullopt: DuckDB reads it.
-std::optional<MisreadValue> Inspect(const StoredTree& column, std::string_view text,
-                                    bool is_inserted) {
-  MisreadValue value{.position = column.position};
-  if (column.tree.kind == ColumnTree::Kind::kStruct) {
-    value.respelled = RespellStruct(text, is_inserted);
+std::optional<MisreadValue> InspectNested(const StoredTree& column, std::string_view text,
+                                          bool is_inserted, bool is_read_by_duckdb_1) {
+  const ColumnTree& tree = column.tree;
+  const auto misread = [&](std::string_view cause, std::optional<std::string> respelled = {}) {
+    return MisreadValue{
+        .position = column.position, .cause = cause, .respelled = std::move(respelled)};
+  };
+  if (tree.kind == ColumnTree::Kind::kStruct) {
+    if (std::optional<std::string> respelled = RespellStruct(text, is_inserted)) {
+      return misread("its fields are written as SQL constants", std::move(respelled));
+    }
   }
-  value.cause = value.respelled.has_value() ? "its fields are written as SQL constants"
-                                            : WhyCastMisreads(text);
-  if (value.cause.empty() && HasMisreadJsonList(column.tree, text)) {
-    value.cause = "a JSON[] in it has an element that is neither a number nor a boolean";
+  if (HasConcatenatedString(text)) return misread("a string in it has a NUL character");
+  if (is_read_by_duckdb_1 && HasBracketThatDuckDb1Misreads(text)) {
+    return misread("a string in it has an unmatched closing bracket");
   }
-  return value.cause.empty() ? std::nullopt : std::optional(std::move(value));
+  // No other value can have a fault that the parser would find.
+  if (text.find('\\') == std::string_view::npos && !tree.Contains("json") &&
+      !tree.Contains("variant")) {
+    return std::nullopt;
+  }
+  const NestedFault fault = FindFault(tree, text);
+  if (fault == NestedFault::kNone) return std::nullopt;
+  if (std::optional<std::string> original = UndoDoubledBackslashes(text);
+      original.has_value() && FindFault(tree, *original) == NestedFault::kNone) {
+    return misread("Varve 0.5 has doubled its backslashes", std::move(original));
+  }
+  const std::string_view cause = CauseOf(fault);
+  return cause.empty() ? std::nullopt : std::optional(misread(cause));
 }
 
 }  // namespace
@@ -122,10 +144,15 @@ absl::StatusOr<std::vector<MisreadValue>> MisreadValueFinder::In(const VisitedRo
     const std::string_view text = row.Text(column.position);
     const bool is_nested = column.tree.kind != ColumnTree::Kind::kLeaf &&
                            (text.starts_with('[') || text.starts_with('{'));
-    if (std::optional<MisreadValue> value =
-            is_nested ? Inspect(column, text, is_inserted) : InspectScalar(column, text)) {
-      found.push_back(*std::move(value));
+    std::optional<MisreadValue> value;
+    if (is_nested) {
+      value = InspectNested(column, text, is_inserted, options_.is_read_by_duckdb_1);
+    } else if (column.tree.type != "variant") {
+      value = InspectScalar(column, text);
+    } else if (row.relation().columns.column(column.position).type.kind() != TypeKind::kBlob) {
+      value = InspectVariantAsText(column, text);
     }
+    if (value.has_value()) found.push_back(*std::move(value));
   }
   return found;
 }

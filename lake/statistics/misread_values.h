@@ -31,14 +31,22 @@ struct MisreadValue {
 
 class MisreadValueFinder {
  public:
-  explicit MisreadValueFinder(const CommitView* lake) : lake_(*lake) {}
+  struct Options {
+    // This also finds the values that are right, but that the cast of DuckDB 1.5 misreads.
+    bool is_read_by_duckdb_1 = false;
+  };
 
-  // `is_inserted`: as for RespellStruct (nested_spelling.h).
+  explicit MisreadValueFinder(const CommitView* lake) : lake_(*lake) {}
+  MisreadValueFinder(const CommitView* lake, Options options) : lake_(*lake), options_(options) {}
+
+  // `is_inserted` says that DuckDB 1.5 has just sent the row (see RespellStruct). Without it, only
+  // the values are found whose own text proves that they are wrong.
   // Requires: all rows are of one relation, for which IsInlinedRowsRelation holds.
   absl::StatusOr<std::vector<MisreadValue>> In(const VisitedRow& row, bool is_inserted = false);
 
  private:
   const CommitView& lake_;
+  const Options options_ = {};
   std::optional<std::vector<StoredTree>> columns_;  // read when a row has a suspect value
 };
 

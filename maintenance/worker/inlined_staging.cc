@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -12,6 +11,8 @@
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
+#include "lake/codec/inlined_value.h"
+#include "maintenance/column_trees.h"
 #include "maintenance/worker/parquet_files.h"
 
 namespace varve {
@@ -39,62 +40,52 @@ absl::StatusOr<std::unique_ptr<DuckDbRows>> LoadTexts(DuckDbConnection* duckdb,
   return rows;
 }
 
-}  // namespace
-
-ParquetField FieldOf(const proto::FoldColumn& column) {
-  ParquetField field{.id = column.id(), .name = column.name()};
-  for (const proto::FoldColumn& inner : column.fields()) field.fields.push_back(FieldOf(inner));
-  return field;
+// Returns the query for the loaded rows, with an expression for each column.
+std::string RowsWith(const std::vector<std::string>& values) {
+  return StrCat("SELECT ", StrJoin(values, ", "), ", c0 AS ", kRowIdColumn, ", c1 AS ",
+                kSnapshotColumn, " FROM varve_rows");
 }
 
-absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column) {
-  static const auto& renamed = *new std::map<std::string_view, std::string_view>{
-      {"int8", "TINYINT"},     {"int16", "SMALLINT"},  {"int32", "INTEGER"},
-      {"int64", "BIGINT"},     {"int128", "HUGEINT"},  {"uint8", "UTINYINT"},
-      {"uint16", "USMALLINT"}, {"uint32", "UINTEGER"}, {"uint64", "UBIGINT"},
-      {"uint128", "UHUGEINT"}, {"float32", "FLOAT"},   {"float64", "DOUBLE"},
-      {"null", "\"NULL\""}};
-  const std::string& type = column.type();
-  std::vector<std::string> fields;
-  for (const proto::FoldColumn& field : column.fields()) {
-    VARVE_ASSIGN_OR_RETURN(const std::string of_field, DuckDbTypeOf(field));
-    fields.push_back(type == "struct" ? StrCat(QuoteSqlName(field.name()), " ", of_field)
-                                      : of_field);
-  }
-  if (type == "list" && fields.size() == 1) return fields.front() + "[]";
-  if (type == "struct" || type == "map") return StrCat(type, "(", StrJoin(fields, ", "), ")");
-  if (renamed.contains(type)) return std::string(renamed.at(type));
-  if (type.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_(), ") == std::string::npos) {
-    return type;
-  }
-  return absl::FailedPreconditionError(StrCat("column ", column.name(), " has an unknown type"));
-}
-
-absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& input,
-                              std::set<int64_t>* inexact) {
-  assert(!input.columns().empty());
-  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DuckDbRows> texts, LoadTexts(duckdb, input));
+absl::Status WriteStagedFile(DuckDbConnection* duckdb, const proto::FoldInput& input,
+                             const std::string& query) {
   std::vector<ParquetField> fields;
-  std::vector<std::string> values;
-  std::string first_changed = "CASE";
-  for (const proto::FoldColumn& column : input.columns()) {
-    VARVE_ASSIGN_OR_RETURN(const std::string type, DuckDbTypeOf(column));
-    const std::string bytes = StrCat("c", kFirstValue + fields.size());
-    const std::string name = QuoteSqlName(column.name());
-    values.push_back(StrCat(column.type() == "blob" ? bytes : StrCat("decode(", bytes, ")::", type),
-                            " AS ", name));
-    // As text, because '1 month' equals '30 days', and -0.0 equals 0.0.
-    StrAppend(&first_changed, " WHEN given.", name, "::VARCHAR IS DISTINCT FROM TRY_CAST(written.",
-              name, " AS ", type, ")::VARCHAR THEN ", QuoteSqlString(column.name()));
-    fields.push_back(FieldOf(column));
-  }
-  const std::string given = StrCat("SELECT ", StrJoin(values, ", "), ", c0 AS ", kRowIdColumn,
-                                   ", c1 AS ", kSnapshotColumn, " FROM varve_rows");
+  for (const proto::FoldColumn& column : input.columns()) fields.push_back(FieldOf(column));
   proto::FoldOutput staged;
   staged.set_data_name(input.file());
   CopyOptions options;
   DisableDictionaries(&options);
-  VARVE_RETURN_IF_ERROR(WriteDataFile(duckdb, given, fields, options, &staged));
+  return WriteDataFile(duckdb, query, fields, options, &staged);
+}
+
+absl::Status StageValues(DuckDbConnection* duckdb, const proto::FoldInput& input,
+                         std::set<int64_t>* inexact) {
+  std::vector<std::string> values;
+  std::string first_changed = "CASE";
+  for (const proto::FoldColumn& column : input.columns()) {
+    const ColumnTree tree = TreeOf(column);
+    if (duckdb->version().starts_with("1.")) {
+      for (const proto::FoldInlinedRow& row : input.inlined_rows()) {
+        VARVE_RETURN_IF_ERROR(
+            CheckReadableByDuckDb1(tree, row.values(static_cast<int>(values.size())).text()));
+      }
+    }
+    VARVE_ASSIGN_OR_RETURN(const std::string type, DuckDbTypeOf(tree));
+    const std::string bytes = StrCat("c", kFirstValue + values.size());
+    const std::string name = QuoteSqlName(column.name());
+    VARVE_ASSIGN_OR_RETURN(
+        const std::string value,
+        DecodeInlinedSql(tree, IsBinaryType(tree.type) ? bytes : StrCat("decode(", bytes, ")")));
+    values.push_back(StrCat(value, " AS ", name));
+    // As text, because '1 month' equals '30 days', and -0.0 equals 0.0.
+    const auto text_of = [&](const std::string& typed) {
+      return StrCat("(", ReplaceVariantsSql(tree, typed, TypedTextOfVariant), ")::VARCHAR");
+    };
+    StrAppend(&first_changed, " WHEN ", text_of("given." + name), " IS DISTINCT FROM ",
+              text_of(StrCat("TRY_CAST(written.", name, " AS ", type, ")")), " THEN ",
+              QuoteSqlString(column.name()));
+  }
+  const std::string given = RowsWith(values);
+  VARVE_RETURN_IF_ERROR(WriteStagedFile(duckdb, input, given));
   return duckdb->Query(
       StrCat("FROM (SELECT row_number() OVER () - 1, ", first_changed, " END AS changed FROM (",
              given, ") AS given POSITIONAL JOIN ", ReadParquet({input.file()}),
@@ -107,6 +98,42 @@ absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& 
         inexact->insert(row[0].integer);
         return absl::OkStatus();
       });
+}
+
+// Writes the rows with NULL for every value, and marks them all as inexact.
+absl::Status StageWithoutValues(DuckDbConnection* duckdb, const proto::FoldInput& input,
+                                std::set<int64_t>* inexact) {
+  std::vector<std::string> values;
+  for (const proto::FoldColumn& column : input.columns()) {
+    VARVE_ASSIGN_OR_RETURN(const std::string type,
+                           DuckDbTypeOf(WithVariantsAsBlobs(TreeOf(column))));
+    values.push_back(StrCat("NULL::", type, " AS ", QuoteSqlName(column.name())));
+  }
+  for (int position = 0; position < input.inlined_rows_size(); ++position) {
+    inexact->insert(position);
+  }
+  return WriteStagedFile(duckdb, input, RowsWith(values));
+}
+
+}  // namespace
+
+ParquetField FieldOf(const proto::FoldColumn& column) {
+  ParquetField field{.id = column.id(), .name = column.name()};
+  for (const proto::FoldColumn& inner : column.fields()) field.fields.push_back(FieldOf(inner));
+  return field;
+}
+
+absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column) {
+  return DuckDbTypeOf(TreeOf(column));
+}
+
+absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& input,
+                              std::set<int64_t>* inexact) {
+  assert(!input.columns().empty());
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DuckDbRows> texts, LoadTexts(duckdb, input));
+  absl::Status status = StageValues(duckdb, input, inexact);
+  // Parquet cannot take some values at all, such as a negative interval or a nested variant.
+  return status.ok() || inexact == nullptr ? status : StageWithoutValues(duckdb, input, inexact);
 }
 
 }  // namespace varve

@@ -20,7 +20,7 @@ absl::StatusOr<std::string> DuckDbTypeOf(const proto::FoldColumn& column);
 
 // The rows keep their order. Fails unless every value reads back as it is now: Parquet rounds huge
 // integers and intervals, and drops the offset of a time. With `inexact`, that gets the positions
-// of such rows instead.
+// of such rows instead, or of all rows if Parquet refuses one.
 absl::Status StageInlinedRows(DuckDbConnection* duckdb, const proto::FoldInput& input,
                               std::set<int64_t>* inexact = nullptr);
 

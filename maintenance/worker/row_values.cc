@@ -46,7 +46,8 @@ absl::StatusOr<std::string> TextOfValue(const proto::FoldColumn& column, const P
     const std::string given = stored == nullptr ? QuoteSqlString(column.initial_default()) : value;
     // Each reader converts such a value in its own zone, so it equals none that is stored
     // otherwise.
-    if (stored != nullptr && stored->has_zone() != column.type().ends_with("tz")) {
+    const bool has_zone = column.type() == "timetz" || column.type().starts_with("timestamptz");
+    if (stored != nullptr && stored->has_zone() != has_zone) {
       return StrCat("('converted ' || ", given, "::VARCHAR)");
     }
     return StrCat("coalesce(TRY_CAST(", given, " AS ", type, ")::VARCHAR, ", given, "::VARCHAR)");

@@ -7,9 +7,11 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/row_changes.h"
+#include "lake/codec/inlined_value.h"
 #include "lake/guard/violation.h"
 #include "lake/retract/commits_in_doubt.h"
 #include "lake/statistics/column_history_cache.h"
+#include "lake/statistics/inlined_values.h"
 #include "relations/inlined_names.h"
 #include "sql/tables/scan_conditions.h"
 #include "sql/tables/system/system_context.h"
@@ -129,7 +131,7 @@ class LakeReader : public BatchReader {
 
 constexpr size_t kInlinedSystemColumns = 3;  // row id, begin and end
 
-// nullopt: it depends on the schema version, whose lookup reads those of all tables.
+// nullopt: it depends on the schema version.
 std::optional<bool> AlwaysHoldsText(const LakeTransaction& transaction, int64_t table,
                                     std::string_view name) {
   const auto columns = transaction.lake->catalog->listener<ColumnHistoryCache>().ReadStored(
@@ -140,7 +142,7 @@ std::optional<bool> AlwaysHoldsText(const LakeTransaction& transaction, int64_t 
   for (const auto& [id, column] : **columns) {
     for (const ColumnHistory::Version& version : column.versions) {
       if (column.parent.has_value() || !EqualsIgnoreCase(version.name, name)) continue;
-      (version.type == "varchar" || version.type == "json" ? has_text : has_other) = true;
+      (IsStringType(version.type) ? has_text : has_other) = true;
     }
   }
   return has_text && has_other ? std::nullopt : std::optional(has_text);
@@ -232,8 +234,7 @@ LakeDescription DescriptionOf(const LakeTransactionRef& transaction,
       if (inlined.has_value() && !inlined->has_deletes() && i >= kInlinedSystemColumns &&
           (inlined_columns == InlinedColumns::kDuckDb ||
            column.declared_type != FormatType(shown.type))) {
-        shown.type = PgTypeOfInlined(
-            column, lake->HoldsText(inlined->table_id, *inlined->schema_version, column));
+        shown.type = PgTypeOfInlined(column, lake->HoldsText(relation, i));
       }
     }
     return columns;
@@ -241,17 +242,20 @@ LakeDescription DescriptionOf(const LakeTransactionRef& transaction,
   return description;
 }
 
-bool LakeTransaction::HoldsText(int64_t table_id, int64_t schema_version,
-                                const ColumnSchema& column) {
+bool LakeTransaction::HoldsText(const RelationSchema& relation, size_t position) const {
+  const ColumnSchema& column = relation.columns.column(position);
+  const int64_t table_id = ParseInlinedName(relation.name)->table_id;
   // Only of these the lake has to be asked what they mean.
   if (column.type.kind() != TypeKind::kVarchar && column.type.kind() != TypeKind::kJson) {
     return false;
   }
   if (const std::optional<bool> always = AlwaysHoldsText(*this, table_id, column.name))
     return *always;
-  if (!inlined_types.AddTable(rows.base(), table_id).ok()) return false;
-  const std::string type = inlined_types.TypeOf(table_id, schema_version, column.name);
-  return type == "VARCHAR" || type == "JSON";
+  if (!IsInlinedRowsRelation(relation)) return false;
+  const auto stored = StoredColumnsOf(CommitView(rows.base().state()), relation);
+  return stored.ok() && std::ranges::any_of(*stored, [&](const StoredTree& one) {
+           return one.position == position && IsStringType(one.tree.type);
+         });
 }
 
 LakeTable::LakeTable(LakeTransactionRef transaction, RelationRef relation,

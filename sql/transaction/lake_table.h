@@ -16,7 +16,6 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "catalog/row_transaction.h"
-#include "interchange/inlined_types.h"
 #include "lake/access/permitted_rows.h"
 #include "lake/protect/protected_rows.h"
 #include "sql/locks/row_locks.h"
@@ -63,8 +62,7 @@ struct LakeTransaction {
   absl::flat_hash_map<RelationId, ShownVersions> shown;
 
   // Whether a column of inlined rows is a varchar or json of its table.
-  bool HoldsText(int64_t table_id, int64_t schema_version, const ColumnSchema& column);
-  InlinedTypes inlined_types;  // of the tables that were asked about
+  bool HoldsText(const RelationSchema& relation, size_t position) const;
 };
 using LakeTransactionRef = std::shared_ptr<LakeTransaction>;
 

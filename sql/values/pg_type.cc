@@ -8,7 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "base/status.h"
 #include "base/strings.h"
-#include "interchange/tables/storage_types.h"
+#include "lake/codec/inlined_value.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -222,9 +222,8 @@ std::optional<PgType> ParseColumnType(const std::string& declaration) {
   return kept[declaration] = type.ok() ? std::optional(*type) : std::nullopt;
 }
 
-PgType TypeOfStorage(const TargetColumn& column, bool plain_inlined_types) {
-  return ParseColumnType(PostgresStorage(column, plain_inlined_types).sql_type)
-      .value_or(PgType{.oid = kVarcharOid});
+PgType TypeOfStorage(const std::string& declaration) {
+  return ParseColumnType(declaration).value_or(PgType{.oid = kVarcharOid});
 }
 
 }  // namespace
@@ -330,16 +329,11 @@ PgType PgTypeOf(const ColumnSchema& column) {
       return *declared;
     }
   }
-  return TypeOfStorage({.type = column.type, .declared_type = column.declared_type},
-                       /*plain_inlined_types=*/true);
+  return TypeOfStorage(PostgresTypeOf(column.type, column.declared_type));
 }
 
 PgType PgTypeOfInlined(const ColumnSchema& column, bool holds_text) {
-  return TypeOfStorage({.type = column.type,
-                        .declared_type = column.declared_type,
-                        .is_inlined = true,
-                        .holds_text = holds_text},
-                       /*plain_inlined_types=*/false);
+  return TypeOfStorage(PostgresTypeOfInlined(column.type, column.declared_type, holds_text));
 }
 
 }  // namespace varve::sql

@@ -164,7 +164,7 @@ std::optional<int32_t> SecondDigits(const PgType& type);
 PgType PgTypeOf(const ColumnSchema& column);
 // … a user's column in a table of inlined rows, for which DuckLake's clients expect the storage
 // types they declare themselves: texts as bytea, dates and timestamps as varchar. `holds_text`: the
-// lake knows the column as varchar or json (interchange/inlined_types.h).
+// lake knows the column as varchar or json (lake/codec/inlined_value.h).
 PgType PgTypeOfInlined(const ColumnSchema& column, bool holds_text);
 
 }  // namespace varve::sql

@@ -10,7 +10,7 @@ import socket
 import unittest
 import urllib.request
 
-from tests.compat.samples import SampleTest
+from tests.compat.samples import SampleTest, csv_rows
 
 NEXT_EVENT = """
     INSERT INTO ducklake_snapshot SELECT snapshot_id + 1, snapshot_time + interval '1 second', schema_version,
@@ -24,6 +24,8 @@ class EveryVersion:
     """Tests for a SampleTest of each DuckLake version."""
 
     release = "fd83096"
+    # For each inlined table that release 0.5 damaged, this has the column and the text that DuckDB had sent.
+    sent_structs = {"ducklake_inlined_data_6_7": ("file", r"{'raw': '\\x00\\xFF'}")}
 
     def test_every_row_of_the_catalog_is_served(self):
         references = sorted((self.folder / "catalog.export").glob("ducklake_*.csv"))
@@ -32,6 +34,19 @@ class EveryVersion:
             for reference in references:
                 served = self.psql(conninfo, rf"COPY {reference.stem} TO STDOUT (FORMAT csv, HEADER, NULL '\N')")
                 self.assertCountEqual(served.stdout.splitlines(), reference.read_text().splitlines(), reference.stem)
+
+    def test_heal_restores_the_structs_that_were_made_unreadable(self):
+        found = csv_rows(self.varve("verify", "--format=csv", check=False).stdout)
+        errors = [(row["rule"], row["relation"]) for row in found if row["severity"] == "error"]
+        self.assertCountEqual(errors, [("nested-value-unreadable", relation) for relation in self.sent_structs])
+        self.varve("heal")
+        self.varve("verify")
+        with self.serve() as conninfo:
+            for relation, (column, text) in self.sent_structs.items():
+                self.assertEqual(self.psql(conninfo, f"SELECT {column} FROM {relation}").stdout, text + "\n")
+            # This one was changed too, but it is readable, and a user may have meant two backslashes.
+            self.assertEqual(self.psql(conninfo, "SELECT file FROM ducklake_inlined_data_5_6").stdout,
+                             r"{'path': 'C:\\\\dir'}" + "\n")
 
     def test_the_iceberg_history_goes_on(self):
         stored = json.loads((self.folder / "iceberg.json").read_text())["metadata"]
@@ -77,6 +92,8 @@ class Version10Test(EveryVersion, SampleTest):
 
 class Version11Test(EveryVersion, SampleTest):
     archive = "served-1.1.tar.zst"
+    sent_structs = EveryVersion.sent_structs | {
+        "ducklake_inlined_data_7_8": ("wrapped", r"{'v': '\\x01\\x00\\x00\\x14*\\x00\\x00\\x00'}")}
 
 
 if __name__ == "__main__":

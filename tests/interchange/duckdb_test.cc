@@ -148,7 +148,7 @@ TEST(DuckDbTarget, DeclaresTheTypesDuckLakeDeclares) {
                                  "|{\"k\":[1,2]}")));
 }
 
-TEST(DuckDbTarget, GivesVariantsBackAsTheyWere) {
+TEST(DuckDbSource, RefusesInlinedVariantsInDuckLake10) {
   const TemporaryDirectory place;
   const std::string path = place / "lake.db";
   WriteTinyDuckDb(place, path);
@@ -160,14 +160,11 @@ TEST(DuckDbTarget, GivesVariantsBackAsTheyWere) {
        "end_snapshot BIGINT, v VARIANT)",
        "INSERT INTO lake.main.ducklake_inlined_data_1_1 VALUES (0, 1, NULL, {'a': [1]}::VARIANT), "
        "(1, 1, NULL, '7'::VARIANT), (2, 1, NULL, 7::VARIANT)"});
-  const std::unique_ptr<Catalog> catalog = ImportAndOpen("duckdb:" + path, place / "catalog");
-  ASSERT_NE(catalog, nullptr);
-  ASSERT_TRUE(
-      ExportCatalog(catalog->Current(), "duckdb:" + (place / "again.db"), {.history = true}).ok());
-  EXPECT_THAT(RunInDuckDb(place / "again.db",
-                          {"SELECT variant_typeof(v) FROM lake.main.ducklake_inlined_data_1_1 "
-                           "ORDER BY row_id"}),
-              ElementsAre("OBJECT(a)", "VARCHAR", HasSubstr("INT")));
+  EXPECT_THAT(ImportError("duckdb:" + path),
+              AllOf(HasSubstr("DuckLake 1.0 has inlined variants only in a DuckDB file"),
+                    HasSubstr("ducklake_flush_inlined_data")));
+  RunInDuckDb(path, {"UPDATE lake.main.ducklake_inlined_data_1_1 SET v = NULL"});
+  EXPECT_NE(ImportAndOpen("duckdb:" + path, place / "catalog"), nullptr);
 }
 
 TEST(CsvTarget, MakesADirectoryForImportDatabaseOfALakeThatComesFromDuckDb) {

@@ -1,4 +1,4 @@
-#include "lake/statistics/nested_text.h"
+#include "lake/codec/nested_text.h"
 
 #include <gtest/gtest.h>
 

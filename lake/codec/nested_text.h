@@ -2,29 +2,19 @@
 //
 //   {'name': 'O\'Neil', 'scores': [1, NULL], 'tags': {a=1, b=2}}
 //
-// Thread-safety: a value type and free functions.
+// A JSON[] is an exception: DuckDB reads it as one JSON array, such as [{"a": 1}, "b"].
+//
+// Thread-safety: free functions.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "lake/codec/column_tree.h"
 
 namespace varve {
-
-// A column with its fields.
-struct ColumnTree {
-  enum class Kind : uint8_t { kLeaf, kStruct, kList, kMap };
-
-  int64_t id = 0;
-  Kind kind = Kind::kLeaf;
-  std::string name;
-  std::string type;
-  std::vector<ColumnTree> fields;
-};
 
 // `text`: nullopt is NULL.
 using LeafVisitor = absl::FunctionRef<void(int64_t column, std::optional<std::string_view> text)>;
@@ -33,5 +23,18 @@ using LeafVisitor = absl::FunctionRef<void(int64_t column, std::optional<std::st
 // Returns false, possibly after some visits, if the text is no value of the column.
 bool ForEachLeafValue(const ColumnTree& column, std::optional<std::string_view> text,
                       LeafVisitor visit);
+
+enum class NestedFault : uint8_t {
+  kNone,
+  // The text is not as DuckDB prints it. Its cast is more lenient, and may still read it.
+  kUnknownSpelling,
+  // DuckDB cannot read the text, because of one of these.
+  kJsonList,
+  kBlob,
+  kVariant,
+};
+
+// Examines the structure of a nested value's text, and the leaves that hold JSON or bytes.
+NestedFault FindFault(const ColumnTree& column, std::string_view text);
 
 }  // namespace varve
