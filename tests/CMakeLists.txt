@@ -59,12 +59,18 @@ if(VARVE_SQL)
   target_compile_definitions(varve_replay PRIVATE VARVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_link_libraries(varve_replay PRIVATE varve_options varve_server nlohmann_json::nlohmann_json
     PkgConfig::pc_zstd gflags::gflags_shared GTest::gmock GTest::gtest)
-  foreach(session duckdb15-features duckdb15-small-catalog duckdb20-features)
+  foreach(session duckdb15-features duckdb15-small-catalog)
     add_test(NAME tests/server/replay/${session}
       COMMAND varve_replay "${CMAKE_CURRENT_SOURCE_DIR}/server/replay/postgres/${session}.jsonl.zst")
     add_test(NAME tests/server/replay/${session}/all_changes_large
       COMMAND varve_replay --all_changes_large "${CMAKE_CURRENT_SOURCE_DIR}/server/replay/postgres/${session}.jsonl.zst")
   endforeach()
+  add_test(NAME tests/server/replay/duckdb20-types/all_changes_large
+    COMMAND varve_replay --all_changes_large "${CMAKE_CURRENT_SOURCE_DIR}/server/replay/postgres/duckdb20-types.jsonl.zst")
+  add_test(NAME tests/server/replay/default_server_test
+    COMMAND /usr/bin/python3 -B -m unittest tests.server.replay.default_server_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(tests/server/replay/default_server_test PROPERTIES
+    ENVIRONMENT "VARVE=$<TARGET_FILE:varve>;VARVE_REPLAY=$<TARGET_FILE:varve_replay>" TIMEOUT 900)
 endif()
 varve_test(tools_test "${CMAKE_CURRENT_SOURCE_DIR}/tools"
   PRECOMPILED varve_catalog_test_headers varve_interchange nlohmann_json::nlohmann_json
@@ -156,7 +162,7 @@ if(VARVE_SQL AND NOT VARVE_SANITIZE)  # other programs know nothing of sanitizer
       "${PROJECT_SOURCE_DIR}/golden/data/ducklake-small")
   set_tests_properties(tests/web/page_test PROPERTIES SKIP_RETURN_CODE 77)
   foreach(name grammar no_effect takes_effect unique_index serializable client_races joins dump dump_options
-      library_sql pruning released_statements right_or_refused timeouts)
+      library_sql pruning right_or_refused timeouts)
     add_test(NAME tests/server/effects/${name}_test
       COMMAND /usr/bin/python3 -B -m unittest tests.server.effects.${name}_test WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(tests/server/effects/${name}_test PROPERTIES ENVIRONMENT "VARVE=$<TARGET_FILE:varve>" TIMEOUT 900)

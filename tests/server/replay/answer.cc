@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <map>
 
+#include "absl/strings/str_split.h"
 #include "base/coding.h"
+#include "base/sql_lexer.h"
 #include "base/strings.h"
 #include "base/text.h"
 #include "server/message_reader.h"
@@ -172,6 +174,61 @@ std::string ShownRow(const std::vector<std::string>& row) {
   return text;
 }
 
+using Rows = std::vector<std::vector<std::string>>;
+
+// Returns the last word of each target in the outermost SELECT list of COPY (...) TO STDOUT.
+std::vector<std::string> NamesInCopy(std::string_view sql) {
+  std::vector<std::string> names;
+  SqlLexer lexer(sql);
+  int depth = 0;
+  for (SqlToken token = lexer.Next(); token.end > token.begin; token = lexer.Next()) {
+    const std::string_view text = sql.substr(token.begin, token.end - token.begin);
+    depth += text == "(" ? 1 : text == ")" ? -1 : 0;
+    if (depth != 1) continue;
+    if (text == "FROM") break;
+    if (text == "SELECT" || (text == "," && !names.empty())) {
+      names.emplace_back();
+    } else if (!names.empty()) {
+      names.back() = token.IsName() ? token.text : std::string(text);
+    }
+  }
+  return names;
+}
+
+// `description` is the part before the rows.
+std::vector<std::string> ColumnNames(const AnswerPart& description, std::string_view sql) {
+  if (description.what != "columns") return NamesInCopy(sql);
+  std::vector<std::string> names = absl::StrSplit(description.text, ", ");
+  for (std::string& name : names) name.resize(name.rfind(' '));
+  return names;
+}
+
+// Returns the difference if the rows are the same once some columns are left out.
+std::optional<Difference> ColumnDifference(Rows expected, Rows found,
+                                           const std::vector<std::string>& names) {
+  Difference difference = {.aspect = "rows"};
+  for (size_t column = 0; column < names.size(); ++column) {
+    const auto values_in = [&](const Rows& rows) {
+      Rows values;
+      for (const auto& row : rows) {
+        if (column < row.size()) values.push_back({row[column]});
+      }
+      return values;
+    };
+    const std::string text = RowDifference(values_in(expected), values_in(found));
+    if (text.empty()) continue;
+    difference.columns.push_back(names[column]);
+    StrAppend(&difference.text, difference.text.empty() ? "" : "\n      ", names[column], ": ",
+              text);
+    for (Rows* rows : {&expected, &found}) {
+      for (auto& row : *rows) {
+        if (column < row.size()) row[column] = kLeftOut;
+      }
+    }
+  }
+  return RowDifference(expected, found).empty() ? std::optional(difference) : std::nullopt;
+}
+
 }  // namespace
 
 Answer ParseAnswer(std::string_view bytes, std::string_view sql) {
@@ -218,6 +275,10 @@ std::optional<Difference> Compare(const Answer& expected, const Answer& found,
     if (std::string rows = RowDifference(a.rows, b.rows); !rows.empty()) {
       auto stored = b.rows;
       std::erase_if(stored, IsKeeperRow);
+      if (i > 0) {
+        const std::vector<std::string> names = ColumnNames(expected.parts[i - 1], sql);
+        if (auto in_columns = ColumnDifference(a.rows, b.rows, names)) return in_columns;
+      }
       return Difference{.aspect = RowDifference(a.rows, stored).empty() ? "keeper-rows" : "rows",
                         .text = std::move(rows)};
     }

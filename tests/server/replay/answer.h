@@ -30,6 +30,8 @@ CtidRows CtidsOf(std::string_view bytes, std::string_view sql);
 struct Difference {
   std::string aspect;  // what differs: the `what` of the part, or "order"
   std::string text;    // "expected …, found …", shortened
+  // If the rows are the same but for the values of some columns, these are their names.
+  std::vector<std::string> columns;
 };
 // nullopt: none, but for the order of rows where the statement asks for none.
 std::optional<Difference> Compare(const Answer& expected, const Answer& found,

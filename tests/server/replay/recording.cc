@@ -47,7 +47,7 @@ std::string WithStoppedClock(const std::string& sql, double time) {
                                        absl::FromUnixMicros(static_cast<int64_t>(time * 1e6)),
                                        absl::UTCTimeZone())),
              "'");
-  return absl::StrReplaceAll(sql, {{"NOW()", now}});
+  return absl::StrReplaceAll(sql, {{"NOW()", now}, {"clock_timestamp()", now}});
 }
 
 // Settings besides user and database.
@@ -70,15 +70,14 @@ std::string BytesOf(const nlohmann::json& event, const std::string& sql) {
     case 'P': return ParseMessage(event["name"].get<std::string>(), sql);
     case 'D':
       return DescribeMessage(event["what"].get<std::string>()[0], event["name"].get<std::string>());
-    case 'd': {
-      std::string bytes;
-      for (const std::string payload : event["hex"]) {
-        bytes += ClientMessage('d', absl::HexStringToBytes(payload));
-      }
-      return bytes;
-    }
-    default: return ClientMessage(type[0]);
+    default: break;
   }
+  if (!event.contains("hex")) return ClientMessage(type[0]);
+  std::string bytes;
+  for (const std::string payload : event["hex"]) {
+    bytes += ClientMessage(type[0], absl::HexStringToBytes(payload));
+  }
+  return bytes;
 }
 
 }  // namespace
@@ -111,7 +110,7 @@ absl::StatusOr<std::vector<RecordedEvent>> ReadRecording(const std::string& path
     } else {
       next.kind = RecordedEvent::Kind::kSend;
       next.sql = event.contains("sql")
-                     ? WithStoppedClock(event["sql"].get<std::string>(), event["t"].get<double>())
+                     ? WithStoppedClock(event["sql"].get<std::string>(), event.value("t", 0.0))
                      : "";
       next.bytes = BytesOf(event, next.sql);
     }

@@ -2,7 +2,8 @@
 // was answered.
 //
 // A file has a JSON object a line, compressed by zstd: "c" connection, "d" direction ("F" client,
-// "B" server), "m" type of the message, "t" time, and its fields by name.
+// "B" server), "m" type of the message, and its fields by name, or its bodies in "hex". A statement
+// that reads the clock has the time "t". record.py writes such files.
 #pragma once
 
 #include <cstdint>
@@ -28,8 +29,8 @@ struct RecordedEvent {
   std::string database;  // kConnect
 };
 
-// The clock is stopped in statements: NOW() is replaced by the time at which it was recorded, so
-// that two servers write the same rows. Errors: NotFound, DataLoss.
+// The clock is stopped in statements: NOW() and clock_timestamp() are replaced by the time at which
+// they were recorded, so that two servers write the same rows. Errors: NotFound, DataLoss.
 absl::StatusOr<std::vector<RecordedEvent>> ReadRecording(const std::string& path);
 
 }  // namespace varve

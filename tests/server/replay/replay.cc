@@ -41,6 +41,7 @@ DEFINE_string(accepted, VARVE_SOURCE_DIR "/tests/server/replay/accepted_differen
 DEFINE_uint64(show, 40, "print at most so many kinds of differences");
 DEFINE_uint64(until, 0, "stop at this line of the recording; 0: at its end");
 DEFINE_bool(all_changes_large, false, "take the shortcuts of large commits in every commit");
+DEFINE_bool(native_plans, false, "also report each query that Varve leaves to the general engine");
 DEFINE_bool(verbose, false, "print each difference, with its statement");
 
 namespace varve {
@@ -128,12 +129,20 @@ class Report {
       return;
     }
     const std::string shape = StatementShape(sql, 220);
-    for (const Accepted& accepted : accepted_) {
-      if ((accepted.aspect == "*" || accepted.aspect == difference.aspect) &&
-          std::regex_search(shape, accepted.statement)) {
-        ++accepted_differences_;
-        return;
-      }
+    const auto is_accepted = [&](const std::string& aspect) {
+      return std::ranges::any_of(accepted_, [&](const Accepted& accepted) {
+        return (accepted.aspect == "*" || accepted.aspect == aspect) &&
+               std::regex_search(shape, accepted.statement);
+      });
+    };
+    const auto is_accepted_column = [&](const std::string& name) {
+      return is_accepted(StrCat("column:", name));
+    };
+    if (is_accepted(difference.aspect) ||
+        (!difference.columns.empty() &&
+         std::ranges::all_of(difference.columns, is_accepted_column))) {
+      ++accepted_differences_;
+      return;
     }
     Kind& kind = kinds_[StrCat(difference.aspect, ": ", shape)];
     if (kind.count++ == 0) {
@@ -219,6 +228,7 @@ class Replay {
       }
     }
     pairs_.clear();
+    explainer_.reset();
     return absl::OkStatus();
   }
 
@@ -260,6 +270,34 @@ class Replay {
     return pair.found->Receive().status();
   }
 
+  absl::Status ConnectExplainer(const std::string& database) {
+    VARVE_ASSIGN_OR_RETURN(explainer_, found_->Connect());
+    VARVE_RETURN_IF_ERROR(explainer_->Send(StartupMessage("varve", database)));
+    return explainer_->Receive().status();
+  }
+
+  // Explains the first query of each shape. It does so on a connection of its own, so that the
+  // recorded session stays as it was.
+  absl::Status CheckPlanIsNative(int line, const std::string& sql) {
+    constexpr std::string_view kCopy = "COPY (";
+    const size_t end = sql.rfind(") TO STDOUT");
+    if (!sql.starts_with(kCopy) || end == std::string::npos) return absl::OkStatus();
+    const std::string query = sql.substr(kCopy.size(), end - kCopy.size());
+    const std::string shape = StatementShape(query, query.size());
+    if (explained_.contains(shape)) return absl::OkStatus();
+    VARVE_RETURN_IF_ERROR(explainer_->Send(QueryMessage(StrCat("EXPLAIN ", query))));
+    VARVE_ASSIGN_OR_RETURN(const std::string plan, explainer_->Receive());
+    // Its table may not be committed yet.
+    if (plan.find("C42P01") != std::string::npos) return absl::OkStatus();
+    explained_.insert(shape);
+    if (plan.starts_with('E')) {
+      report_.Add(line, sql, {.aspect = "plan", .text = StrJoin(Told(plan), ", ")});
+    } else if (plan.find("DuckDB") != std::string::npos) {
+      report_.Add(line, sql, {.aspect = "plan", .text = "it has no native plan"});
+    }
+    return absl::OkStatus();
+  }
+
   absl::StatusOr<Answer> AskBoth(const std::string& sql) {
     const RecordedEvent ask{.kind = RecordedEvent::Kind::kSend,
                             .connection = 0,
@@ -278,6 +316,7 @@ class Replay {
         }
         VARVE_RETURN_IF_ERROR(Connect(event.connection, databases_[event.database], event.bytes));
         pairs_[event.connection].logs_in = true;
+        if (FLAGS_native_plans) VARVE_RETURN_IF_ERROR(ConnectExplainer(databases_[event.database]));
         return absl::OkStatus();
       case RecordedEvent::Kind::kClose: pairs_.erase(event.connection); return absl::OkStatus();
       case RecordedEvent::Kind::kSend:
@@ -327,6 +366,7 @@ class Replay {
     if (CtidRows ctids = CtidsOf(expected, pair.sql); !ctids.empty()) {
       positions_.Note(pair.sql, std::move(ctids), CtidsOf(*found, pair.sql));
     }
+    if (explainer_ != nullptr) VARVE_RETURN_IF_ERROR(CheckPlanIsNative(line, pair.sql));
     return answer;
   }
 
@@ -335,6 +375,8 @@ class Replay {
   const NewDatabase new_database_;
   std::map<std::string, std::string> databases_;  // by their names in the recording
   std::map<int, Pair> pairs_;
+  std::unique_ptr<Wire> explainer_;  // This is null without --native_plans.
+  std::set<std::string> explained_;
   Positions positions_;
   Report report_;
   size_t requests_ = 0;

@@ -175,9 +175,13 @@ class LibraryWire : public Wire, private Reception {
                                                             sql::SessionEvents events) override {
     VARVE_ASSIGN_OR_RETURN(std::shared_ptr<sql::Database> database,
                            databases_->Find(request.database));
+    const auto name = request.settings.find("application_name");
     return sql::Session::Open(
         std::move(database),
-        {.user = request.user, .database = request.database, .events = std::move(events)});
+        {.user = request.user,
+         .database = request.database,
+         .application_name = name == request.settings.end() ? "" : name->second,
+         .events = std::move(events)});
   }
   void Cancel(int32_t, int32_t) override {}
   void NoteStatement(std::string_view, absl::Duration, const absl::Status&) override {}
