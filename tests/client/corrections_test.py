@@ -65,6 +65,11 @@ class CorrectionsTest(unittest.TestCase):
         self.duck.sql(r"CREATE TABLE t AS SELECT {path: 'C:\it''s', raw: '\x00'::BLOB} AS s; UPDATE t SET s = s")
         self.assert_outcome("inlined-structs", "SELECT s.path, octet_length(s.raw) FROM t", [(r"C:\it's", 1)])
 
+    def test_only_duckdb_15_loses_a_backslash_without_inlined_structs(self):
+        with Server(environment={"VARVE_TEST_DISABLE_STEP": "inlined-structs"}) as server:
+            rows = server.attach().sql(r"CREATE TABLE t AS SELECT {path: 'C:\dir'} AS s; SELECT s.path FROM t")
+        self.assertEqual(rows, [(r"C:\dir" if client_version() >= (2, 0) else "C:dir",)])
+
     def test_backdated_deletes(self):
         self.duck.sql(f"{ROWS} DELETE FROM t WHERE i < 20; DELETE FROM t WHERE i = 50;"
                       f"CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.1); {FLUSH}")

@@ -112,10 +112,6 @@ class CorrectionTest(unittest.TestCase):
         self.assert_fails_without("inlined-schema-version", "inlined-schema-lost",
                                   "stop_inlining create_table add_column start_inlining insert_inlined")
 
-    def test_inlined_structs_are_misread_as_clients_spell_them(self):
-        self.assert_fails_without("inlined-structs", "nested-value-unreadable",
-                                  "create_table add_column add_field add_field add_field insert_inlined")
-
     def test_a_new_column_shows_dropped_values_unless_their_id_is_reserved(self):
         self.assert_fails_without("used-column-ids", f"failed to cast column|{WRONG_ANSWER}",
                                   "create_table add_column+insert_file+drop_column add_column")
