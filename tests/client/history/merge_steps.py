@@ -163,7 +163,7 @@ def unmerge(lake: Lake, rng: random.Random) -> None:
         raise
     del lake.merges[name]
     dropped = merged.tables.keys() - now.tables.keys()  # They stay dropped.
-    if found := merging.conflicts(merged, now, before) - dropped:
+    if found := merging.conflicts_of_undo(merged, now, before) - dropped:
         raise Mismatch(f"the merge was undone despite later changes to tables {sorted(found)}")
     if max(lake.snapshots()) == model.head + 2:  # The first has the tables that were merged by rows.
         by_rows = {row["object"] for row in report if row["action"] == "revert rows"}

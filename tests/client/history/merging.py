@@ -52,6 +52,14 @@ def conflicts(base: State, main: State, branch: State) -> set:
             if tables_conflict(*(state.tables.get(i) for state in (base, main, branch)))}
 
 
+def conflicts_of_undo(merged: State, now: State, before: State) -> set:
+    """An undo passes over the rows that the merge has inserted and a later commit has deleted."""
+    for i in merged.tables.keys() & now.tables.keys() & before.tables.keys():
+        kept = now.tables[i].records.keys() | before.tables[i].records.keys()
+        merged = merged.altered(i, rows=frozenset(row for row in merged.tables[i].rows if dict(row)[KEY] in kept))
+    return conflicts(merged, now, before)
+
+
 def merge_states(base: State, main: State, branch: State, left_out: set) -> State:
     """What main shows once it has the branch's changes since `base`."""
     tables = dict(main.tables)
