@@ -18,9 +18,9 @@ if(TARGET varve_sql)
 endif()
 if(VARVE_SQL)
   # Of SQL only the room of values, which needs no catalog.
-  file(GLOB values CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/sql/values/*.cc")
-  add_executable(copy_reader_fuzzer copy_reader_fuzzer.cc ${values}
-    "${PROJECT_SOURCE_DIR}/interchange/tables/storage_types.cc")
+  file(GLOB values CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/sql/values/*.cc"
+    "${PROJECT_SOURCE_DIR}/lake/codec/*.cc")
+  add_executable(copy_reader_fuzzer copy_reader_fuzzer.cc ${values})
   target_link_libraries(copy_reader_fuzzer PRIVATE varve_options varve_base)
   target_link_options(copy_reader_fuzzer PRIVATE -fsanitize=fuzzer)
 endif()

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/time/clock.h"
+#include "base/ducklake_type.h"
 #include "base/failpoint.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -61,6 +62,16 @@ std::vector<size_t> ColumnsToWrite(const RelationSchema& relation) {
   return columns;
 }
 
+// Returns whether the lake's rows describe a type that a client can load. A column of another type
+// is exported as its inlined table declares it.
+bool IsLoadable(const ColumnTree& column) {
+  if (column.kind == ColumnTree::Kind::kLeaf) {
+    return IsClientColumnType(column.type) && column.type != "unknown";
+  }
+  return !column.fields.empty() && std::ranges::all_of(column.fields, IsLoadable) &&
+         DuckDbTypeOf(column).ok();
+}
+
 TargetTable DescribeTable(const RelationSchema& relation, const std::vector<size_t>& columns,
                           const std::vector<StoredTree>& lake_columns) {
   TargetTable table{.name = relation.name, .primary_key = DeclaredKeyOf(relation)};
@@ -77,7 +88,7 @@ TargetTable DescribeTable(const RelationSchema& relation, const std::vector<size
     target.is_inlined = has_inlined_rows && !relation.IsHandleColumn(i) &&
                         relation.begin_column != i && relation.end_column != i;
     const auto known = std::ranges::find(lake_columns, i, &StoredTree::position);
-    if (known != lake_columns.end()) target.lake_column = known->tree;
+    if (known != lake_columns.end() && IsLoadable(known->tree)) target.lake_column = known->tree;
     table.columns.push_back(std::move(target));
   }
   return table;
