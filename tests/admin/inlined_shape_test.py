@@ -8,6 +8,8 @@ from past_test import PastTest
 
 
 class InlinedShapeTest(PastTest):
+    ducklake_version = "1.0"  # DuckDB 2.0, the client of later versions, creates such a table itself
+
     def setUp(self):
         super().setUp()
         self.do("insert", 2, inlined=True)

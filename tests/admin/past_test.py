@@ -17,6 +17,8 @@ SNAPSHOT_COLUMNS = """SELECT table_name, column_name FROM information_schema.col
 
 
 class PastTest(LakeTest):
+    ducklake_version = "1.1"
+
     @classmethod
     def setUpClass(cls):
         """These lakes begin empty, without the sample."""
@@ -25,7 +27,7 @@ class PastTest(LakeTest):
         super().setUp()
         self.flag = f"--catalog={self.folder}/lakes/lake"
         (self.folder / "lakes").mkdir()
-        self.must("init", self.flag, f"--data-path={self.folder}/data/")
+        self.must("init", self.flag, f"--data-path={self.folder}/data/", f"--ducklake-version={self.ducklake_version}")
         self.start()
         self.rows = {}  # by snapshot, as first read
         self.do("create_table")
