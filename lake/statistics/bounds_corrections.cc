@@ -144,7 +144,15 @@ StatisticsFault FaultOfFileBounds(ColumnValues::WrongBounds::Cause cause,
 }
 
 bool HasExtremesOf(const PossibleValues& answers, const PossibleValues& values) {
-  return answers.HasBoundsOf(values) && answers.has_nans() == values.has_nans();
+  if (answers.has_nans() != values.has_nans()) return false;
+  if (!answers.has_nans()) return answers.HasBoundsOf(values);
+  // The maximum is NaN, whatever the upper bound says. DuckDB 1.5 may have stored 'nan' there.
+  const auto minimum_of = [](const PossibleValues& all) {
+    PossibleValues minimum(all.order());
+    if (all.min().has_value()) minimum.AddValues(all.min()->text, all.min()->text);
+    return minimum;
+  };
+  return minimum_of(answers).HasBoundsOf(minimum_of(values));
 }
 
 bool ComputesBounds(StatisticsAuthor author) {
