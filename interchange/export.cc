@@ -153,7 +153,9 @@ absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOp
   }
   VARVE_ASSIGN_OR_RETURN(
       plan.statistics,
-      ExportStatistics::Plan(view, !options.history && !view.is_current(), forecast.narrowed));
+      ExportStatistics::Plan(view,
+                             {.history = options.history, .admits_duckdb15 = version.is_older()},
+                             forecast.narrowed));
   VARVE_ASSIGN_OR_RETURN(plan.buckets, options.history ? ExportBuckets::PlanHistory(
                                                              view, options.last_inherited_snapshot)
                                                        : ExportBuckets::PlanState(view));

@@ -7,6 +7,7 @@
 #include "catalog/commit_view.h"
 #include "lake/statistics/statistics_rows.h"
 #include "lake/statistics/table_census.h"
+#include "lake/statistics/table_corrector.h"
 
 namespace varve {
 namespace {
@@ -56,7 +57,34 @@ absl::StatusOr<std::set<int64_t>> FindUnknownBounds(const CommitView& lake, int6
 
 }  // namespace
 
-absl::StatusOr<ExportStatistics> ExportStatistics::Plan(const ReadView& view, bool is_of_past,
+absl::StatusOr<std::set<int64_t>> ExportStatistics::AssessForDuckDb15(const ReadView& view,
+                                                                      bool history, int64_t table) {
+  const CommitView lake(view.state());
+  std::set<int64_t> misleading;
+  VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
+                         ReadColumnHistories(lake, kStoredSide, table));
+  if (columns.empty()) return misleading;
+  const auto is_exported = [&](SnapshotInterval rows) {
+    return history || rows.end > view.snapshot();
+  };
+  const StatisticsScope scope = {
+      .is_shown = is_exported, .duckdb15_reads = true, .duckdb15_wrote = false};
+  std::vector<StatisticsCorrection> corrections;
+  VARVE_RETURN_IF_ERROR(TableCorrector(&lake, &scope, table, &columns, &corrections).FromScratch());
+  for (const StatisticsCorrection& correction : corrections) {
+    if (!correction.before.has_value()) continue;
+    const Row& stored = *correction.before;
+    if (correction.relation == kTableColumnStats) {
+      misleading.insert(stored[1].int64_value());
+    } else if (correction.relation == kFileColumnStats && correction.after.has_value()) {
+      corrected_files_[{stored[0].int64_value(), stored[2].int64_value()}] = *correction.after;
+    }
+  }
+  return misleading;
+}
+
+absl::StatusOr<ExportStatistics> ExportStatistics::Plan(const ReadView& view,
+                                                        const Options& options,
                                                         const std::set<int64_t>& unstable) {
   const CommitView lake(view.state());
   std::map<int64_t, std::set<int64_t>> stated;
@@ -72,6 +100,7 @@ absl::StatusOr<ExportStatistics> ExportStatistics::Plan(const ReadView& view, bo
   };
   VARVE_RETURN_IF_ERROR(
       lake.ForEachRow(kStoredSide, kTableColumnStats, {}, VersionSet::kLive, add));
+  const bool is_of_past = !options.history && !view.is_current();
   ExportStatistics statistics;
   for (const auto& [id, columns] : stated) {
     Table& table = statistics.tables_[id];
@@ -80,12 +109,22 @@ absl::StatusOr<ExportStatistics> ExportStatistics::Plan(const ReadView& view, bo
     } else if (unbounded.contains(id)) {
       VARVE_ASSIGN_OR_RETURN(table.omitted, FindUnknownBounds(lake, id, unbounded.at(id)));
     }
+    if (options.admits_duckdb15) {
+      VARVE_ASSIGN_OR_RETURN(std::set<int64_t> misleading,
+                             statistics.AssessForDuckDb15(view, options.history, id));
+      table.omitted.merge(misleading);
+    }
     table.keeps_any = table.omitted.size() < columns.size();
   }
   return statistics;
 }
 
 bool ExportStatistics::Adapt(const RelationSchema& relation, std::span<Datum> row) const {
+  if (relation.id == kFileColumnStats && !row[0].is_null() && !row[2].is_null()) {
+    const auto corrected = corrected_files_.find({row[0].int64_value(), row[2].int64_value()});
+    if (corrected != corrected_files_.end())
+      std::ranges::copy(corrected->second.values(), row.begin());
+  }
   if (relation.id != kTableColumnStats || row[0].is_null() || row[1].is_null()) return true;
   const Table& table = tables_.at(row[0].int64_value());
   const int64_t column = row[1].int64_value();

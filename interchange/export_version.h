@@ -29,6 +29,8 @@ class ExportVersion {
   static absl::StatusOr<ExportVersion> Choose(std::string_view of_catalog, std::string_view wanted);
 
   const std::string& text() const { return text_; }
+  // Returns whether this is version 1.0 for a catalog of 1.1.
+  bool is_older() const { return is_older_; }
   // The relation as the export has it, with its columns in the same places; absent: it has not got
   // it. FailedPrecondition: it cannot be written so.
   absl::StatusOr<RelationRef> Describe(const RelationRef& relation) const;

@@ -1,11 +1,12 @@
 """An export stays right under DuckDB's own CHECKPOINT."""
 
+import contextlib
 import itertools
 import re
 import unittest
 
 from by_name.runner import new_database
-from harness import CommandError, Server, client_version, varve
+from harness import CommandError, DuckDb, Server, client_version, varve
 from tests.server.effects.fixture import postgres
 
 TABLE = "CREATE TABLE t AS FROM range(100) r(i); DELETE FROM t WHERE i < 5; DELETE FROM t WHERE i < 30;"
@@ -38,6 +39,24 @@ class ExportTest(unittest.TestCase):
         self.server.varve("undrop", "t")
         self.assertNotIn("warning", self.export())
         self.assert_checkpoint_keeps([1, 2, 3, 4, 6])
+
+    def test_bounds_of_the_live_rows_do_not_reach_an_export_for_duckdb_15(self):
+        """The rows are those that DuckDB 2.0 leaves in a lake of DuckLake 1.1, where they are right."""
+        self.duck.sql("CREATE TABLE t AS SELECT range::INT AS i, 0.00005::FLOAT AS f FROM range(120); TRUNCATE t;"
+                      "INSERT INTO t SELECT range, 1 FROM range(20); CREATE TABLE untouched AS FROM range(20)")
+        self.server.varve("migrate")
+        self.server.sql("UPDATE ducklake_table_column_stats SET max_value = '19' WHERE table_id = 1 AND column_id = 1;"
+                        "UPDATE ducklake_file_column_stats SET min_value = '5e-05', max_value = '5e-05'"
+                        " WHERE data_file_id = 0 AND column_id = 2")
+        with new_database(self.postgres) as conninfo:
+            self.server.varve("export", "--history", "--ducklake-version=1.0", f"--to=postgres:{conninfo}")
+            with contextlib.closing(DuckDb()) as reader:
+                reader.sql(f"ATTACH 'ducklake:postgres:{conninfo}' AS exported")
+                for condition, rows in ("i > 110", 9), ("f = 0.00005", 120):
+                    self.assertEqual(reader.sql(f"SELECT count(*) FROM exported.t AT (VERSION => 1) WHERE {condition}"),
+                                     [(rows,)])
+                self.assertEqual(reader.sql("SELECT max_value FROM __ducklake_metadata_exported.public."
+                                            "ducklake_table_column_stats WHERE table_id = 2"), [("19",)])
 
     def test_a_file_that_a_rewrite_has_ended(self):
         self.duck.sql(TABLE + INLINED + "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.01)")
