@@ -35,6 +35,7 @@
 #include "lake/client/used_column_ids.h"
 #include "lake/client/whole_flush.h"
 #include "lake/guard/guard_mode.h"
+#include "lake/guard/violation.h"
 #include "lake/step_switch.h"
 
 namespace varve {
@@ -108,6 +109,16 @@ absl::Status ReadUncountedNulls(const FaultContext& context) {
 absl::Status RequireReadDeletes(const FaultContext& context) {
   const auto* const read = context.pending.read_relations;
   return read == nullptr ? absl::OkStatus() : CheckDeletesWereRead(CommitView(context.rows), *read);
+}
+
+// DuckDB checks a lake's version only when it attaches. If it stays attached across a migration, it
+// goes on creating inlined tables in the old form, which no newer client can read.
+absl::Status RequireVersionOfDuckDb15(const FaultContext& context) {
+  VARVE_ASSIGN_OR_RETURN(const std::string version, LakeVersion(context.rows->base()));
+  if (version.empty() || IsOpenToDuckDb15(version)) return absl::OkStatus();
+  return InvalidCommit("outdated-client",
+                       "the lake was migrated to a version that DuckDB 1.5 cannot write",
+                       "attach it with DuckDB 2.0 or later");
 }
 
 // The entries run in this order.
@@ -236,6 +247,12 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .triggers = {kFileColumnStats},
      .run = ReadNanFlags},
 
+    {.name = "outdated-client",
+     .clients = "DuckDB 1.5",
+     .phase = FaultPhase::kRefusal,
+     .scope = FaultScope::kSentByDuckDb15,
+     .triggers = {kSnapshot},
+     .run = RequireVersionOfDuckDb15},
     {.name = kContradictionRule,
      .clients = "other clients",
      .phase = FaultPhase::kRefusal,

@@ -1,7 +1,6 @@
 #include "lake/client/client_kind.h"
 
 #include <cstddef>
-#include <utility>
 
 #include "base/strings.h"
 
@@ -21,13 +20,17 @@ bool InsertsSnapshotAsDuckDb15(std::string_view text) {
 
 void ClientRecognizer::NoteStatement(std::string_view text) {
   text = Trimmed(text);  // one message can hold several statements
-  if (std::exchange(has_ended_, text == "COMMIT" || text == "ROLLBACK")) {
-    kind_ = ClientKind::kUnknown;
-  }
   // DuckDB sends the short form if it is attached with ISOLATION_LEVEL 'read committed'.
-  is_duckdb_ = is_duckdb_ || text.starts_with("BEGIN TRANSACTION ISOLATION LEVEL ") ||
-               text == "BEGIN TRANSACTION";
-  if (!is_duckdb_ || kind_ != ClientKind::kUnknown) return;
+  const bool begins =
+      text.starts_with("BEGIN TRANSACTION ISOLATION LEVEL ") || text == "BEGIN TRANSACTION";
+  if (begins || !is_in_transaction_) {
+    is_duckdb_ |= begins;
+    is_in_transaction_ = begins;
+    kind_ = ClientKind::kUnknown;
+    return;
+  }
+  is_in_transaction_ = text != "COMMIT" && text != "ROLLBACK";
+  if (kind_ != ClientKind::kUnknown) return;
   if (text.starts_with("SET LOCAL extra_float_digits")) {
     kind_ = ClientKind::kDuckDb20;
   } else if (InsertsSnapshotAsDuckDb15(text)) {

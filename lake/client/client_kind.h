@@ -37,7 +37,7 @@ class ClientRecognizer {
 
  private:
   bool is_duckdb_ = false;
-  bool has_ended_ = false;  // the last statement has ended a transaction
+  bool is_in_transaction_ = false;  // DuckDB's words have begun one, and it has not ended
   ClientKind kind_ = ClientKind::kUnknown;
 };
 

@@ -85,7 +85,8 @@ class LakeStorage {
 // Whether another file may have the path of this added one by the time it is needed again.
 bool HasReusableName(std::string_view path);
 
-// The name of the server's copy of a client's delete file (maintenance/client/dated_deletes.h) ends so.
+// The name of the server's copy of a client's delete file (maintenance/client/dated_deletes.h) ends
+// in this way.
 inline constexpr std::string_view kDatedDeletesSuffix = "-dated-delete.parquet";
 // Whether the client deletes this file of its commit if it gets no answer.
 inline bool IsDeletedOnRollback(std::string_view path) {

@@ -8,7 +8,7 @@ import struct
 import unittest
 
 import psycopg2
-from harness import CommandError, Server, client_version
+from harness import CommandError, Server, client_version, format_1_0
 
 IS_DUCKDB_15 = client_version() < (2, 0)
 
@@ -414,6 +414,8 @@ class ClientScopeTest(LakeTest):
     OPENINGS = {"DuckDB 1.5": BEGIN, "DuckDB 2.0": f"{BEGIN}; SET LOCAL extra_float_digits = 3", "unknown": "BEGIN"}
 
     def test_backslashes_are_doubled_only_for_duckdb_15(self):
+        self.server = self.enterContext(Server())
+        self.duck = self.server.attach("lake", *format_1_0())
         self.duck.sql("CREATE TABLE t AS SELECT 'first' AS client, {path: 'a'} AS file")
         with contextlib.closing(psycopg2.connect(self.server.conninfo())) as connection:
             connection.autocommit = True
@@ -430,6 +432,14 @@ class ClientScopeTest(LakeTest):
                     INSERT INTO ducklake_snapshot_changes VALUES ({snapshot}, 'inlined_insert:1'); COMMIT""")
         self.assertEqual(dict(self.duck.sql("SELECT client, file.path FROM t")),
                          {"first": "a", "DuckDB 1.5": r"a\\b", "DuckDB 2.0": r"a\b", "unknown": r"a\b"})
+
+    def test_duckdb_15_does_not_commit_after_a_migration(self):
+        self.duck.sql("CREATE TABLE t AS SELECT 1 AS i")
+        self.server.varve("migrate")
+        for statements in "ALTER TABLE t ADD j INT", "CREATE TABLE u AS SELECT 1 AS i":
+            self.assert_only_duckdb_15_is_refused(statements, "migrated.*guard rule outdated-client")
+        self.assertEqual(self.catalog("SELECT table_name FROM information_schema.columns WHERE column_name = 'row_id'"
+                                      " AND table_name LIKE 'ducklake_inlined_data%'"), [])
 
 
 class ChangesListTest(LakeTest):

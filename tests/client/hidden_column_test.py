@@ -7,7 +7,7 @@ import unittest
 import psycopg2
 
 from by_name.runner import new_database
-from harness import CommandError, DuckDb, Server, client_version
+from harness import CommandError, DuckDb, Server, client_version, format_1_0
 from merge_fixture import COMPACT, EXPIRE, FLUSH, MergeCase, insert
 from tests.server.effects.fixture import postgres
 
@@ -103,7 +103,7 @@ class EarlierReleaseTest(unittest.TestCase):
     def test_a_hidden_column_is_reported_and_its_compaction_refused(self):
         server = self.enterContext(Server("--guard=off"))
         # In a lake of DuckLake 1.1, DuckDB 2.0 would merge these files with the table's latest columns.
-        with contextlib.closing(server.attach("lake", "DUCKLAKE_VERSION '1.0'")) as shell:
+        with contextlib.closing(server.attach("lake", *format_1_0())) as shell:
             shell.sql(LOADED + DROP)
         server.varve("restore", "t", "--to=3")
         with contextlib.closing(psycopg2.connect(server.conninfo())) as connection, connection:

@@ -50,6 +50,7 @@ TEST(ClientRecognizer, JudgesEachTransactionOfAPooledConnectionByItself) {
               ClientKind::kDuckDb20);
     EXPECT_EQ(KindAfter({kBeginOfDuckDb, kSetOfDuckDb20, end, kBeginOfDuckDb, kSnapshotAtNow}),
               ClientKind::kDuckDb15);
+    EXPECT_EQ(KindAfter({kBeginOfDuckDb, end, "BEGIN", kSnapshotAtNow}), ClientKind::kUnknown);
   }
 }
 
