@@ -23,10 +23,15 @@ CLEANED_UP_SINCE = "such as a clean-up or a relocation, has changed|was dropped 
 
 
 def returns_undated_rows(lake, before):
-    """Whether deletes, or a file that names the snapshots of its rows, were registered again after `before`."""
+    """Whether deletes, or a file that names the snapshots of its rows, were registered again after `before`.
+
+    The server also marks a restore by metadata alone if it ends a file that has inlined deletes.
+    """
     inlined = lake.query_catalog("SELECT table_name::text FROM information_schema.tables "
                                  "WHERE table_name LIKE 'ducklake_inlined_delete_%'")
     sources = ["(SELECT * FROM ducklake_data_file WHERE partial_max IS NOT NULL) AS f", "ducklake_delete_file",
+               "(SELECT snapshot_id AS begin_snapshot FROM ducklake_snapshot_changes"
+               " WHERE commit_extra_info LIKE '%varve:restored-by-metadata%') AS marked",
                *(name for name, in inlined)]
     return bool(lake.query_catalog(" UNION ALL ".join(
         f"SELECT begin_snapshot FROM {source} WHERE begin_snapshot > {before}" for source in sources)))
