@@ -124,6 +124,10 @@ def allows(statistics, kind, values):
 class Client(Reader):
     """Each public method is one commit to the table main.t, whose first column is an int32."""
 
+    # Whether an ALTER creates an inlined table for the new columns, which must all be numbers. Otherwise the server
+    # does, but only in a lake of DuckLake 1.0.
+    renews_inlined_table = False
+
     def insert(self, relation, **values):
         self.cursor.execute(f"INSERT INTO ducklake_{relation} ({', '.join(values)}) VALUES %s",
                             [tuple(values.values())])
@@ -145,7 +149,18 @@ class Client(Reader):
         if is_ddl:
             self.insert("schema_versions", begin_snapshot=self.at, schema_version=version + 1, table_id=TABLE)
         yield
+        if self.renews_inlined_table and changes.startswith("altered_table"):
+            self._renew_inlined_table(version + 1)
         self.cursor.execute("COMMIT")
+
+    def _renew_inlined_table(self, version):
+        declarations = {"int32": "INTEGER", "int64": "BIGINT", "float32": "REAL", "float64": "DOUBLE PRECISION"}
+        columns = ", ".join(f"c{column} {declarations[kind]}"
+                            for column, (kind, _) in sorted(self.columns(self.at).items()))
+        name = f"ducklake_inlined_data_1_{version}"
+        self.cursor.execute(f"CREATE TABLE {name} (row_id BIGINT, begin_snapshot BIGINT, end_snapshot BIGINT,"
+                            f" {columns})")
+        self.insert("inlined_data_tables", table_id=TABLE, table_name=name, schema_version=version)
 
     def _define(self, column, kind, default=None, **more):
         self.insert("column", column_id=column, begin_snapshot=self.at, table_id=TABLE, column_order=column,

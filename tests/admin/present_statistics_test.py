@@ -241,6 +241,7 @@ class RandomTest(ModelLakeTest):
         for seed in range(SEED, SEED + 6):
             with self.subTest(seed=seed):
                 client, rng, done = self.start(), random.Random(seed), []
+                client.renews_inlined_table = True
                 for _ in range(25):
                     done.append(self.take_random_step(client, rng))
                     self.assertEqual(list(client.wrong_answers(in_past=False)), [], done)
