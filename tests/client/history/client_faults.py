@@ -151,7 +151,9 @@ def spoils_change(change, earlier):
         "new-field-altered": is_new_field_altered,
         "default-lost-after-widening": is_default_lost_after_widening,
         "inlined-floats-widened": is_inlined_floats_widened,
-        "inlined-float-field-widened": is_inlined_float_field_widened,
+        # A PostgreSQL catalog stores a whole column by its text too, which a DuckDB file does not.
+        "inlined-float-field-widened": lambda *steps: (is_inlined_float_field_widened(*steps)
+                                                       or is_inlined_floats_widened(*steps)),
         "new-float-default-widened": is_new_float_default_widened,
         "update-of-new-rows": is_update_of_new_rows,
         "write-after-reset-partitioning": is_write_after_reset_partitioning,
