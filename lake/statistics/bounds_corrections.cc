@@ -139,8 +139,8 @@ StatisticsFault FaultOfFileBounds(ColumnValues::WrongBounds::Cause cause,
     case Cause::kFormerType: break;
   }
   return {.kind = FaultKind::kFormerType,
-          .message = StrCat("the bounds may be those of an earlier type, which do not hold as ",
-                            column.type())};
+          .message = StrCat("the bounds may not hold both under the type ", column.type(),
+                            " and under the column's earlier types")};
 }
 
 bool HasExtremesOf(const PossibleValues& answers, const PossibleValues& values) {

@@ -60,6 +60,14 @@ bool IsFinerThanColumn(const ColumnHistory& column, const DataFileFacts& file, c
   return !bound.is_null() && std::ranges::any_of(column.versions, is_too_coarse);
 }
 
+// Returns false if the file is older than the column's change from an exact number to a float.
+bool MayHoldFloats(const ColumnHistory& column, const DataFileFacts& file) {
+  return std::ranges::any_of(column.versions, [&](const ColumnHistory::Version& version) {
+    return IsFloatKind(TypeOfColumn(version.type).kind()) &&
+           (version.interval.begin <= file.last_write || &version == &column.versions.front());
+  });
+}
+
 }  // namespace
 
 DataFileFacts DataFileFacts::Of(const VisitedRow& data_file) {
@@ -206,6 +214,24 @@ OwnedBounds ColumnValues::WidenMisreadBounds(SnapshotInterval rows, bool has_nan
   return bounds;
 }
 
+// DuckDB 2.0 lets the catalog cast a file's bounds to the type that its snapshot shows, and the
+// query fails if they are no values of it. A bound that was widened as a double is no integer.
+OwnedBounds ColumnValues::KeepIfOfShownTypes(SnapshotInterval rows, OwnedBounds bounds) const {
+  for (const ColumnHistory::Version& version : column_.versions) {
+    if (version.type == column_.type() || !Shows(version, rows)) continue;
+    const std::optional<Type> type = OrderedType(version.type);
+    const auto is_value = [&](const std::optional<std::string>& bound) {
+      std::string scratch;
+      Datum value;
+      return !bound.has_value() || ParseBound(*type, *bound, &scratch, &value).ok();
+    };
+    if (type.has_value() && !(is_value(bounds.min) && is_value(bounds.max))) {
+      return {.is_exact = false};
+    }
+  }
+  return bounds;
+}
+
 OwnedBounds ColumnValues::BoundsUnderLatestType(const DataFileFacts& file,
                                                 const VisitedRow& statistics,
                                                 const OwnedBounds& stored) const {
@@ -251,13 +277,14 @@ PossibleValues ColumnValues::RangeOfFile(const DataFileFacts& file, const Visite
       IsFinerThanColumn(column_, file, row[kMin]) || IsFinerThanColumn(column_, file, row[kMax]);
   if (was_retyped_ || column_.may_hold_nans() || file.has_name_mapping || is_finer) {
     const OwnedBounds stored = {.min = OwnedText(row[kMin]), .max = OwnedText(row[kMax])};
-    const OwnedBounds retyped = BoundsUnderLatestType(file, statistics, stored);
+    const OwnedBounds retyped =
+        KeepIfOfShownTypes(file.interval, BoundsUnderLatestType(file, statistics, stored));
     const bool may_have_other_type = file.has_name_mapping && !HasMarkedBounds(statistics);
+    const bool has_nans = range.has_nans() && MayHoldFloats(column_, file);
+    const OwnedBounds widened = WidenMisreadBounds(
+        file.interval, has_nans, may_have_other_type ? BoundsOfAddedFile(file, retyped) : retyped);
     const OwnedBounds bounds =
-        is_finer
-            ? OwnedBounds{.is_exact = false}
-            : WidenMisreadBounds(file.interval, range.has_nans(),
-                                 may_have_other_type ? BoundsOfAddedFile(file, retyped) : retyped);
+        is_finer ? OwnedBounds{.is_exact = false} : KeepIfOfShownTypes(file.interval, widened);
     if (bounds.min != stored.min || bounds.max != stored.max) {
       const bool is_outdated = retyped.min != stored.min || retyped.max != stored.max;
       PossibleValues as_stored = range;

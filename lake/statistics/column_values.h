@@ -111,6 +111,7 @@ class ColumnValues {
   bool Shows(const ColumnHistory::Version& version, SnapshotInterval rows) const;
   Visibility VisibilityOf(SnapshotInterval rows) const;
   OwnedBounds WidenMisreadBounds(SnapshotInterval rows, bool has_nans, OwnedBounds bounds) const;
+  OwnedBounds KeepIfOfShownTypes(SnapshotInterval rows, OwnedBounds bounds) const;
   OwnedBounds BoundsUnderLatestType(const DataFileFacts& file, const VisitedRow& statistics,
                                     const OwnedBounds& stored) const;
   OwnedBounds BoundsOfAddedFile(const DataFileFacts& file, const OwnedBounds& stated);
