@@ -5,9 +5,9 @@
 
 #include "base/status.h"
 #include "catalog/commit_view.h"
+#include "lake/statistics/statistics_owner.h"
 #include "lake/statistics/statistics_rows.h"
 #include "lake/statistics/table_census.h"
-#include "lake/statistics/table_corrector.h"
 
 namespace varve {
 namespace {
@@ -59,18 +59,14 @@ absl::StatusOr<std::set<int64_t>> FindUnknownBounds(const CommitView& lake, int6
 
 absl::StatusOr<std::set<int64_t>> ExportStatistics::AssessForDuckDb15(const ReadView& view,
                                                                       bool history, int64_t table) {
-  const CommitView lake(view.state());
-  std::set<int64_t> misleading;
-  VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
-                         ReadColumnHistories(lake, kStoredSide, table));
-  if (columns.empty()) return misleading;
   const auto is_exported = [&](SnapshotInterval rows) {
     return history || rows.end > view.snapshot();
   };
   const StatisticsScope scope = {
       .is_shown = is_exported, .duckdb15_reads = true, .duckdb15_wrote = false};
-  std::vector<StatisticsCorrection> corrections;
-  VARVE_RETURN_IF_ERROR(TableCorrector(&lake, &scope, table, &columns, &corrections).FromScratch());
+  VARVE_ASSIGN_OR_RETURN(const auto corrections,
+                         AssessStatistics(CommitView(view.state()), scope, table));
+  std::set<int64_t> misleading;
   for (const StatisticsCorrection& correction : corrections) {
     if (!correction.before.has_value()) continue;
     const Row& stored = *correction.before;

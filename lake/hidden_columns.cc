@@ -77,7 +77,14 @@ bool HiddenColumns::IsAddedAfter(int64_t column, SnapshotId snapshot) const {
          });
 }
 
-absl::StatusOr<bool> HiddenColumns::IsHiddenBy(const File& file, int64_t column) const {
+absl::StatusOr<bool> HiddenColumns::IsHiddenBy(const File& file, int64_t column,
+                                               bool spans_versions) const {
+  // The client compacts such a file with the columns of its newest rows. Of a later column, the
+  // file has only the default, which readers supply if the column is missing.
+  if (spans_versions && file.newest_rows.has_value() &&
+      (IsShown(column, *file.newest_rows) || IsAddedAfter(column, *file.newest_rows))) {
+    return false;
+  }
   // A file from before its table is another fault.
   return IsShown(column, file.begin) || ShownAt(file.begin).empty() ? false
                                                                     : IsHeldBy(file.id, column);
@@ -95,9 +102,7 @@ absl::StatusOr<std::set<int64_t>> HiddenColumns::FindLiveFilesHiding(
   const auto inspect = [&](const VisitedRow& row) -> absl::Status {
     const File file = File::Of(row);
     for (const int64_t column : held) {
-      if (spans_versions && file.newest_rows.has_value() && IsAddedAfter(column, file.begin))
-        continue;
-      VARVE_ASSIGN_OR_RETURN(const bool is_hidden, IsHiddenBy(file, column));
+      VARVE_ASSIGN_OR_RETURN(const bool is_hidden, IsHiddenBy(file, column, spans_versions));
       if (is_hidden) files.insert(file.id);
     }
     return absl::OkStatus();

@@ -44,12 +44,10 @@ class HiddenColumns {
                                             int64_t table, std::optional<SnapshotId> live_at = {});
 
   std::set<int64_t> ShownAt(SnapshotId snapshot) const;
-  // Returns whether the column's first version begins after the snapshot.
-  bool IsAddedAfter(int64_t column, SnapshotId snapshot) const;
-  absl::StatusOr<bool> IsHiddenBy(const File& file, int64_t column) const;
+  // With `spans_versions`, a merged file may have columns that were added after its begin.
+  absl::StatusOr<bool> IsHiddenBy(const File& file, int64_t column, bool spans_versions) const;
   absl::StatusOr<bool> IsHeldBy(int64_t file, int64_t column) const;
   // Reads the table's live files only if one of its files has one of the columns.
-  // With `spans_versions`, a merged file may have columns that were added after its begin.
   absl::StatusOr<std::set<int64_t>> FindLiveFilesHiding(const std::set<int64_t>& columns,
                                                         bool spans_versions = false) const;
   // The begins of the live inlined rows that would hide one of them after a flush, by relation.
@@ -63,6 +61,8 @@ class HiddenColumns {
   absl::Status ForEachLiveRow(RelationId relation, CommitView::KeyPrefix key,
                               CommitView::Visitor visit) const;
   bool IsShown(int64_t column, SnapshotId snapshot) const;
+  // Returns whether the column's first version begins after the snapshot.
+  bool IsAddedAfter(int64_t column, SnapshotId snapshot) const;
   absl::StatusOr<bool> HasStatistics(CommitView::KeyPrefix table_column_file) const;
 
   const CommitView* lake_;

@@ -53,14 +53,7 @@ absl::StatusOr<std::map<int64_t, CompactedFiles>> ReadCompactedFiles(const Commi
 absl::StatusOr<bool> LosesColumn(const CompactedFiles& files, const HiddenColumns& before,
                                  const HiddenColumns& after, int64_t column, bool spans_versions) {
   for (const HiddenColumns::File& input : files.inputs) {
-    // The client compacts such a file with the columns of its newest rows. Of a later column, the
-    // file has only the default, which readers supply if the column is missing.
-    if (spans_versions && input.newest_rows.has_value() &&
-        (before.ShownAt(*input.newest_rows).contains(column) ||
-         before.IsAddedAfter(column, *input.newest_rows))) {
-      continue;
-    }
-    VARVE_ASSIGN_OR_RETURN(const bool is_hidden, before.IsHiddenBy(input, column));
+    VARVE_ASSIGN_OR_RETURN(const bool is_hidden, before.IsHiddenBy(input, column, spans_versions));
     if (!is_hidden) continue;
     for (const int64_t output : files.outputs) {
       VARVE_ASSIGN_OR_RETURN(const bool is_kept, after.IsHeldBy(output, column));

@@ -54,8 +54,9 @@ absl::Status HealStatistics(const CommitView& lake, const IsShownFunction& is_sh
                                           tables.insert(table.Key(0));
                                           return absl::OkStatus();
                                         }));
+  VARVE_ASSIGN_OR_RETURN(const StatisticsScope scope, ReadStatisticsScope(lake, is_shown));
   for (const int64_t table : tables) {
-    VARVE_ASSIGN_OR_RETURN(const auto corrections, AssessStatistics(lake, is_shown, table));
+    VARVE_ASSIGN_OR_RETURN(const auto corrections, AssessStatistics(lake, scope, table));
     for (const StatisticsCorrection& correction : corrections) {
       VARVE_RETURN_IF_ERROR(pending.repair_statistics(correction));
     }

@@ -37,13 +37,12 @@ std::vector<size_t> StatisticsCorrection::ChangedColumns() const {
 }
 
 absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitView& lake,
-                                                                   const IsShownFunction& is_shown,
+                                                                   const StatisticsScope& scope,
                                                                    int64_t table) {
   std::vector<StatisticsCorrection> corrections;
   VARVE_ASSIGN_OR_RETURN(const ColumnHistories columns,
                          ReadColumnHistories(lake, CommitView::Side::kAfter, table));
   if (columns.empty()) return corrections;
-  VARVE_ASSIGN_OR_RETURN(const StatisticsScope scope, ReadStatisticsScope(lake, is_shown));
   VARVE_RETURN_IF_ERROR(TableCorrector(&lake, &scope, table, &columns, &corrections).FromScratch());
   return corrections;
 }

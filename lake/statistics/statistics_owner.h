@@ -65,7 +65,7 @@ struct StatisticsCorrection {
 
 // Establishes the statements for one table from all its rows, whatever was true before.
 absl::StatusOr<std::vector<StatisticsCorrection>> AssessStatistics(const CommitView& lake,
-                                                                   const IsShownFunction& is_shown,
+                                                                   const StatisticsScope& scope,
                                                                    int64_t table);
 
 // The changes after which a table's bounds hold no value that only expired snapshots have shown.

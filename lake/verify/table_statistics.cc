@@ -57,8 +57,9 @@ absl::Status CheckTableStatistics(VerifyRun* run) {
     return run->axis().FirstIn({.begin = interval.begin, .end = interval.end}).has_value();
   };
   VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> tables, ListReadableTables(*run));
+  VARVE_ASSIGN_OR_RETURN(const StatisticsScope scope, ReadStatisticsScope(lake, is_shown));
   for (const int64_t table : tables) {
-    VARVE_ASSIGN_OR_RETURN(const auto corrections, AssessStatistics(lake, is_shown, table));
+    VARVE_ASSIGN_OR_RETURN(const auto corrections, AssessStatistics(lake, scope, table));
     for (const StatisticsCorrection& correction : corrections) {
       for (const StatisticsFault& fault : correction.faults) {
         if (IsReportedElsewhere(RuleOf(fault), correction.relation)) continue;
