@@ -1,4 +1,4 @@
-"""DuckDB has each of its named faults with a catalog in a file or in PostgreSQL too, so none of them is Varve's.
+"""DuckDB has each of its named faults with a catalog in PostgreSQL too, so none of them is Varve's.
 
 A failure here means that history/client_faults.py and docs/wrong-answers.md list the wrong versions for a fault.
 """
@@ -13,7 +13,7 @@ from harness import CommandError, DuckDb, client_version, format_1_0
 from history import client_faults
 from tests.server.effects.fixture import postgres
 
-CATALOG = "<catalog>"  # stands for the path of the lake's catalog
+CATALOG = "<catalog>"  # stands for the address of the lake's catalog
 FILE = "CREATE TABLE t AS SELECT range::INT AS i, 0 AS j FROM range(100);"
 MORE = "INSERT INTO t SELECT range, 0 FROM range(100, 200);"
 INLINED = "INSERT INTO t VALUES (100, 0);"
@@ -124,25 +124,18 @@ CASES = {
         f"DELETE FROM t WHERE i = 1; BEGIN; {FLUSH} DELETE FROM t WHERE i > 50; COMMIT; SELECT count(*) FROM t", 50),
     "not-null-on-added-column": (
         "ALTER TABLE t ADD COLUMN x INT DEFAULT 5; ALTER TABLE t ALTER x SET NOT NULL; SELECT count(x) FROM t", 100),
-}
-
-# These need a catalog in PostgreSQL, which stores inlined values in other types.
-POSTGRES_CASES = {
     "inlined-date-unreadable": (
         "CREATE TABLE u AS SELECT DATE '5000-01-01 (BC)' AS d; SELECT d::VARCHAR FROM u", "5000-01-01 (BC)"),
-    "inlined-float-field-widened": (
-        "CREATE TABLE u (s STRUCT(x FLOAT)); BEGIN; INSERT INTO u VALUES ({x: 0.3});"
-        "ALTER TABLE u ALTER s TYPE STRUCT(x DOUBLE); COMMIT; SELECT s.x FROM u", 0.30000001192092896),
     "flush-sorted-by-function": (
         "CREATE TABLE u (i INT, s VARCHAR); ALTER TABLE u SET SORTED BY (lower(s));"
         f"INSERT INTO u VALUES (1, 'b'), (2, 'A'); DELETE FROM u WHERE i = 1; {FLUSH} SELECT i FROM u", 2),
 }
 
 
-def answer(statements, options, catalog=None):
+def answer(statements, options, catalog):
     """The last value that the statements return in a new lake, or their error. The options are those of ATTACH."""
     with tempfile.TemporaryDirectory() as folder, contextlib.closing(DuckDb()) as duck:
-        catalog, listed = catalog or f"{folder}/catalog", ", ".join([f"DATA_PATH '{folder}/files/'", *options])
+        listed = ", ".join([f"DATA_PATH '{folder}/files/'", *options])
         duck.sql(f"ATTACH 'ducklake:{catalog}' AS lake ({listed}); USE lake; {FILE}")
         try:
             return duck.sql(statements.replace(CATALOG, catalog))[-1][0]
@@ -151,22 +144,12 @@ def answer(statements, options, catalog=None):
 
 
 class ClientFaultsTest(unittest.TestCase):
-    def check(self, cases, ask):
+    def test_the_client_has_exactly_the_listed_faults(self):
+        self.assertEqual(CASES.keys(), client_faults.LINES.keys())
+        server = self.enterContext(postgres())
         formats = [[], format_1_0()] if format_1_0() else [[]]
-        for (fault, (statements, right)), options in itertools.product(cases.items(), formats):
-            with self.subTest(fault, options=options):
-                found = ask(statements, options)
+        for (fault, (statements, right)), options in itertools.product(CASES.items(), formats):
+            with self.subTest(fault, options=options), new_database(server) as conninfo:
+                found = answer(statements, options, f"postgres:{conninfo}")
                 self.assertEqual(found != right, client_faults.release_has(client_version(), fault),
                                  f"expected {right}, found {found}")
-
-    def test_the_client_has_exactly_the_listed_faults(self):
-        self.assertEqual(CASES.keys() | POSTGRES_CASES.keys(), client_faults.LINES.keys())
-        self.check(CASES, answer)
-
-    def test_the_faults_that_need_postgres(self):
-        def ask(statements, options):
-            with new_database(server) as conninfo:
-                return answer(statements, options, f"postgres:{conninfo}")
-
-        with postgres() as server:
-            self.check(POSTGRES_CASES, ask)

@@ -20,7 +20,7 @@ LINES = {
     "new-field-altered": ("1.5",),
     "write-after-reset-partitioning": ("1.5",),
     "default-lost-after-widening": ("1.5",),
-    "inlined-floats-widened": ("1.5",),
+    "inlined-floats-widened": ("1.5", "2.0"),
     "new-float-default-widened": ("1.5", "2.0"),
     "update-of-new-rows": ("1.5",),
     "rewrite-beside-inlined-rows": ("1.5",),
@@ -43,7 +43,6 @@ LINES = {
     "bloom-filter-misses": ("1.5",),
     "blob-partition": ("1.5",),
     "inlined-date-unreadable": ("2.0",),
-    "inlined-float-field-widened": ("1.5", "2.0"),
     # No history draws the statements that meet the remaining faults.
     "decimal-widened-twice": ("1.5", "2.0"),
     "flush-in-two-time-zones": ("1.5",),
@@ -81,7 +80,9 @@ def widened(change):
 
 
 def inlines(changes):
-    return any(0 < len(change.after.rows - change.before.rows) <= INLINING_LIMIT for change in changes)
+    """Whether a change may have inlined rows. An UPDATE may inline those of each file separately."""
+    counts = [(change.name, len(change.after.rows - change.before.rows)) for change in changes]
+    return any(0 < count and (count <= INLINING_LIMIT or name == "update") for name, count in counts)
 
 
 def is_alter_after_inlined_insert(change, earlier):
@@ -97,10 +98,6 @@ def is_struct_between_inlined_inserts(change, earlier):
 
 def is_inlined_floats_widened(change, earlier):
     return any(column.type == "FLOAT" for column in widened(change)) and inlines(earlier)
-
-
-def is_inlined_float_field_widened(change, earlier):
-    return any(column.type == "FLOAT" and column.parent is not None for column in widened(change)) and inlines(earlier)
 
 
 def is_new_float_default_widened(change, earlier):
@@ -151,9 +148,6 @@ def spoils_change(change, earlier):
         "new-field-altered": is_new_field_altered,
         "default-lost-after-widening": is_default_lost_after_widening,
         "inlined-floats-widened": is_inlined_floats_widened,
-        # A PostgreSQL catalog stores a whole column by its text too, which a DuckDB file does not.
-        "inlined-float-field-widened": lambda *steps: (is_inlined_float_field_widened(*steps)
-                                                       or is_inlined_floats_widened(*steps)),
         "new-float-default-widened": is_new_float_default_widened,
         "update-of-new-rows": is_update_of_new_rows,
         "write-after-reset-partitioning": is_write_after_reset_partitioning,
