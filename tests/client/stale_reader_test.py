@@ -6,7 +6,7 @@ import unittest
 
 import psycopg2
 
-from harness import CommandError, Server, eventually
+from harness import CommandError, Server, client_version, eventually
 
 ROWS = [(1, "one", None), (2, "two", 2)]
 
@@ -37,6 +37,18 @@ class StaleReaderTest(unittest.TestCase):
     def test_it_has_only_loaded_the_schema(self):
         self.flush_after("FROM other")
         self.assertEqual(self.reader.sql("FROM t ORDER BY a"), ROWS)
+
+    def test_its_transaction_is_open(self):
+        self.flush_after("BEGIN; FROM other")
+        self.assertEqual(self.reader.sql("FROM t ORDER BY a"), ROWS)
+
+    def test_it_does_not_write_back_the_statistics_of_an_emptied_table(self):
+        self.writer.sql("CREATE TABLE u AS SELECT range AS x FROM range(1000)")
+        self.reader.sql("SELECT min(x) FROM u")
+        self.writer.sql("DELETE FROM u")
+        self.reader.sql("INSERT INTO u FROM range(5000, 5100)")
+        size = self.server.attach().sql("SELECT estimated_size FROM duckdb_tables() WHERE table_name = 'u'")
+        self.assertEqual(size, [(100 if client_version() >= (2, 0) else 1100,)])  # DuckDB 1.5 never subtracts.
 
     def test_after_a_restart(self):
         self.flush_after("FROM t")
