@@ -194,15 +194,13 @@ absl::StatusOr<std::optional<Row>> CheckDeletesAreListable(const ReadView& view,
   if (status.ok()) {
     status = CheckRestoresAreListable(view, table, *ends.least, *ends.greatest, &culprit);
   }
-  if (status.ok()) {
+  const bool is_of_duckdb20 = scan.is_of_duckdb && reads("file_format");
+  if (status.ok() && !is_of_duckdb20) {
     status = CheckDropsAreListable(view, table, *ends.least, *ends.greatest, &culprit);
   }
   if (status.ok()) return std::nullopt;
   const SqlError error = SqlErrorOf(status);
-  if (!scan.is_of_duckdb || !reads("file_format") ||
-      error.state != sqlstate::kObjectNotInPrerequisiteState) {
-    return status;
-  }
+  if (!is_of_duckdb20 || error.state != sqlstate::kObjectNotInPrerequisiteState) return status;
   Row refusal(files.columns.num_columns());
   for (const char* name : {"begin_snapshot", "record_count", "file_size_bytes", "row_id_start"}) {
     refusal.Set(place(name), Datum::Int64(0));

@@ -4,7 +4,7 @@
 // excision and DuckDB's own expiry remove them without a trace. So a range must not begin at S.
 // Within a range, such rows were also inserted, and no net change is lost.
 //
-// Of a file that ends with inlined deletes, DuckDB lists only those, or else all its rows. An
+// Of a file that ends with inlined deletes, DuckDB 1.5 lists only those, or else all its rows. An
 // undrop puts such ends within reach of a range, which must then not contain the drop.
 // Nor may it contain a restore that has brought back files with their deletes.
 //

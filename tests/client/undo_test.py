@@ -157,6 +157,18 @@ class UndoTest(MergeCase):
         head = self.head("m")
         self.assertEqual(self.changes(head, head), sorted((head, True, *row) for row in expected))
 
+    def test_the_changes_across_a_drop_and_an_undrop_are_right_or_refused(self):
+        self.start(START + "DELETE FROM t WHERE i = 50;")  # One file has a delete file and an inlined delete.
+        expected = self.rows()
+        self.on("m", "DROP TABLE t")
+        self.varve("undrop", "t")
+        head = self.head("m")
+        if client_version() < (2, 0):
+            self.assertRaisesRegex(CommandError, "has dropped the table", self.changes, head - 1, head)
+            return
+        listed = [(head - 1, False, *row) for row in expected] + [(head, True, *row) for row in expected]
+        self.assertEqual(self.changes(head - 1, head), sorted(listed))
+
     def test_an_older_snapshot_does_not_stand_in_for_an_expired_one(self):
         self.start(START)
         pinned, rows = self.head("m"), self.rows()
