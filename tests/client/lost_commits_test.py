@@ -8,9 +8,10 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import CommandError, Server, eventually, varve
+from harness import CommandError, Server, client_version, eventually, varve
 
 LOST = "CREATE TABLE lost (id BIGINT); INSERT INTO t FROM range(1000, 1100)"
+CLEAR_CACHE = "CALL postgres_clear_cache()" if client_version() >= (2, 0) else "CALL pg_clear_cache()"
 
 
 class LostCommitsTest(unittest.TestCase):
@@ -35,7 +36,7 @@ class LostCommitsTest(unittest.TestCase):
         self.server.attach(lake).sql(f"CREATE TABLE {name} (note VARCHAR); INSERT INTO t FROM range({first},"
                                      f" {first} + 100); DELETE FROM t WHERE id = 7")
         self.reconnect(shell)
-        shell.sql("CALL pg_clear_cache()")  # as on PostgreSQL, when another client has created an inlined table
+        shell.sql(CLEAR_CACHE)  # as on PostgreSQL, when another client has created an inlined table
         self.assertEqual(shell.sql("SHOW TABLES"), [(name,), ("t",)])
         self.assertEqual(shell.sql(f"SELECT count(*), max(id) FROM t WHERE id >= {first}"), [(100, first + 99)])
         self.assertEqual(shell.sql("FROM t WHERE id = 7"), [])
@@ -167,7 +168,7 @@ class LostCommitsTest(unittest.TestCase):
         self.server.start()
         reader = self.server.attach("lake", "READ_ONLY")
         self.server.attach().sql("DELETE FROM t WHERE id = 1")
-        reader.sql("CALL pg_clear_cache()")
+        reader.sql(CLEAR_CACHE)
         self.assertEqual(reader.sql("SELECT count(id % 2) FROM t"), [(99,)])
         self.server.stop(signal.SIGKILL)
         shutil.rmtree(store)
@@ -188,7 +189,7 @@ class LostCommitsTest(unittest.TestCase):
         self.assertEqual(reader.sql("FROM u AT (VERSION => 2)"), [(1,)])
         self.assertEqual(reader.sql("SELECT sum(a)::INT FROM u"), [(3,)])
         self.server.varve("retract", 3)
-        reader.sql("CALL pg_clear_cache()")
+        reader.sql(CLEAR_CACHE)
         for snapshot in 2, 3, 4:
             self.assertEqual(reader.sql(f"FROM u AT (VERSION => {snapshot})"), [(1,)])
         self.assertEqual(reader.sql("INSERT INTO u VALUES (5); FROM u ORDER BY a"), [(1,), (5,)])
