@@ -171,6 +171,35 @@ absl::Status CheckRestoresAreListable(const ReadView& view, int64_t table, int64
       .ForEachRow(CommitView::Side::kBefore, kDataFile, {table}, VersionSet::kBoth, check);
 }
 
+absl::Status CheckReplacementsAreListable(const ReadView& view, int64_t table, int64_t first,
+                                          int64_t last, SnapshotId* culprit) {
+  if (first == last) return absl::OkStatus();
+  std::set<std::pair<SnapshotId, int64_t>> replaced;  // each is an end and a data file
+  std::set<std::pair<SnapshotId, int64_t>> undated;   // each is a begin and a data file
+  const auto note = [&](const VisitedRow& file) {
+    if (std::cmp_less(file.begin(), first) || std::cmp_greater(file.begin(), last)) {
+      return absl::OkStatus();
+    }
+    if (file.end() > file.begin()) replaced.emplace(file.end(), file.Int("data_file_id"));
+    if (file.Value("partial_max").is_null()) {
+      undated.emplace(file.begin(), file.Int("data_file_id"));
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(
+      CommitView(view.state())
+          .ForEachRow(CommitView::Side::kBefore, kDeleteFile, {table}, VersionSet::kBoth, note));
+  const auto both =
+      std::ranges::find_if(undated, [&](const auto& file) { return replaced.contains(file); });
+  if (both == undated.end()) return absl::OkStatus();
+  *culprit = both->first;
+  return MakeError(sqlstate::kObjectNotInPrerequisiteState,
+                   StrCat("snapshot ", *culprit,
+                          " has replaced a deletion vector, whose rows DuckDB would list twice: "
+                          "read the changes up to snapshot ",
+                          *culprit - 1, ", and then those from ", *culprit));
+}
+
 }  // namespace
 
 absl::StatusOr<std::optional<Row>> CheckDeletesAreListable(const ReadView& view,
@@ -193,6 +222,9 @@ absl::StatusOr<std::optional<Row>> CheckDeletesAreListable(const ReadView& view,
   absl::Status status = CheckNoneHaveExpired(view, table, *ends.least);
   if (status.ok()) {
     status = CheckRestoresAreListable(view, table, *ends.least, *ends.greatest, &culprit);
+  }
+  if (status.ok()) {
+    status = CheckReplacementsAreListable(view, table, *ends.least, *ends.greatest, &culprit);
   }
   const bool is_of_duckdb20 = scan.is_of_duckdb && reads("file_format");
   if (status.ok() && !is_of_duckdb20) {

@@ -8,6 +8,9 @@
 // undrop puts such ends within reach of a range, which must then not contain the drop.
 // Nor may it contain a restore that has brought back files with their deletes.
 //
+// DuckDB compares each delete file with the last one before the range. A deletion vector of DuckDB
+// 1.5 does not date its rows, so a range must not contain both it and the file that it replaces.
+//
 // Thread-safety: a free function.
 #pragma once
 

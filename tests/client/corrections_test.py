@@ -75,6 +75,16 @@ class CorrectionsTest(unittest.TestCase):
                       f"CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.1); {FLUSH}")
         self.assert_outcome("backdated-deletes", f"{TOTAL} AT (VERSION => 3)", [(4710,)])
 
+    def test_the_changes_across_a_replaced_deletion_vector(self):
+        self.duck.sql(f"CALL lake.set_option('write_deletion_vectors', true); {ROWS}"
+                      "DELETE FROM t WHERE i < 20; DELETE FROM t WHERE i >= 85")
+        counts = "SELECT snapshot_id, count(*) FROM table_changes('t', {}, {}) GROUP BY ALL ORDER BY ALL"
+        self.assertEqual(self.duck.sql(counts.format(2, 2)) + self.duck.sql(counts.format(3, 3)), [(2, 20), (3, 15)])
+        if client_version() >= (2, 0):
+            self.assertEqual(self.duck.sql(counts.format(2, 3)), [(2, 20), (3, 15)])
+        else:
+            self.assertRaisesRegex(CommandError, "up to snapshot 2, and then", self.duck.sql, counts.format(2, 3))
+
     def test_deletion_vectors(self):
         self.duck.sql(f"CALL lake.set_option('write_deletion_vectors', true); {ROWS}"
                       "DELETE FROM t WHERE i < 20; DELETE FROM t WHERE i < 40")
