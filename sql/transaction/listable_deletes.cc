@@ -171,33 +171,58 @@ absl::Status CheckRestoresAreListable(const ReadView& view, int64_t table, int64
       .ForEachRow(CommitView::Side::kBefore, kDataFile, {table}, VersionSet::kBoth, check);
 }
 
-absl::Status CheckReplacementsAreListable(const ReadView& view, int64_t table, int64_t first,
-                                          int64_t last, SnapshotId* culprit) {
-  if (first == last) return absl::OkStatus();
-  std::set<std::pair<SnapshotId, int64_t>> replaced;  // each is an end and a data file
-  std::set<std::pair<SnapshotId, int64_t>> undated;   // each is a begin and a data file
-  const auto note = [&](const VisitedRow& file) {
-    if (std::cmp_less(file.begin(), first) || std::cmp_greater(file.begin(), last)) {
+// Returns the begins and the data files of the table's deletion vectors that do not date their
+// rows.
+absl::StatusOr<std::set<std::pair<SnapshotId, int64_t>>> FindUndatedVectors(const ReadView& view,
+                                                                            int64_t table) {
+  const RelationSchema& deletes = *BuiltinRelationById(kDeleteFile);
+  const Term is_vector{.column = *deletes.columns.Find("format"),
+                       .constants = Row(std::array{Datum::Bytes("puffin")})};
+  std::set<std::pair<SnapshotId, int64_t>> vectors;
+  VARVE_RETURN_IF_ERROR(ForEachRow(view, kDeleteFile, {"data_file_id", "partial_max"},
+                                   {.rows = ScanRows::kAllVersions,
+                                    .predicate = Predicate({is_vector}),
+                                    .key_prefix = {Datum::Int64(table)}},
+                                   [&](const RowReader& row) {
+                                     if (row.IsNull(1)) vectors.emplace(row.begin(), row.Int(0));
+                                   }));
+  return vectors;
+}
+
+absl::Status CheckVectorsAreListable(const ReadView& view, int64_t table, int64_t first,
+                                     int64_t last, SnapshotId* culprit) {
+  VARVE_ASSIGN_OR_RETURN(const auto vectors, FindUndatedVectors(view, table));
+  if (vectors.empty()) return absl::OkStatus();
+  const CommitView lake(view.state());
+  const RelationRef inlined = view.relations().FindByName(InlinedDeleteName(table));
+  const auto is_in_range = [&](const VisitedRow& row) {
+    return std::cmp_greater_equal(row.begin(), first) && std::cmp_less_equal(row.begin(), last);
+  };
+  const auto check = [&](const VisitedRow& replaced) -> absl::Status {
+    const int64_t file = replaced.Int("data_file_id");
+    if (std::cmp_greater(replaced.end(), last) || !vectors.contains({replaced.end(), file})) {
       return absl::OkStatus();
     }
-    if (file.end() > file.begin()) replaced.emplace(file.end(), file.Int("data_file_id"));
-    if (file.Value("partial_max").is_null()) {
-      undated.emplace(file.begin(), file.Int("data_file_id"));
+    const auto refuse = [&](std::string_view remedy) {
+      *culprit = std::max(replaced.end(), static_cast<SnapshotId>(first));
+      return MakeError(sqlstate::kObjectNotInPrerequisiteState,
+                       StrCat("snapshot ", replaced.end(),
+                              " has replaced a deletion vector, so DuckDB would list some deletes "
+                              "twice: ",
+                              remedy));
+    };
+    if (is_in_range(replaced)) {
+      return refuse(StrCat("read the changes up to snapshot ", replaced.end() - 1,
+                           ", and then those from ", replaced.end()));
     }
-    return absl::OkStatus();
+    if (inlined == nullptr || !IsInlinedDeletesRelation(*inlined)) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(const bool has_inlined_deletes,
+                           lake.AnyRow(CommitView::Side::kBefore, inlined->id, {file},
+                                       VersionSet::kLive, is_in_range));
+    return has_inlined_deletes ? refuse("run 'varve maintenance apply' first") : absl::OkStatus();
   };
-  VARVE_RETURN_IF_ERROR(
-      CommitView(view.state())
-          .ForEachRow(CommitView::Side::kBefore, kDeleteFile, {table}, VersionSet::kBoth, note));
-  const auto both =
-      std::ranges::find_if(undated, [&](const auto& file) { return replaced.contains(file); });
-  if (both == undated.end()) return absl::OkStatus();
-  *culprit = both->first;
-  return MakeError(sqlstate::kObjectNotInPrerequisiteState,
-                   StrCat("snapshot ", *culprit,
-                          " has replaced a deletion vector, whose rows DuckDB would list twice: "
-                          "read the changes up to snapshot ",
-                          *culprit - 1, ", and then those from ", *culprit));
+  return lake.ForEachRow(CommitView::Side::kBefore, kDeleteFile, {table}, VersionSet::kEnded,
+                         check);
 }
 
 }  // namespace
@@ -224,7 +249,7 @@ absl::StatusOr<std::optional<Row>> CheckDeletesAreListable(const ReadView& view,
     status = CheckRestoresAreListable(view, table, *ends.least, *ends.greatest, &culprit);
   }
   if (status.ok()) {
-    status = CheckReplacementsAreListable(view, table, *ends.least, *ends.greatest, &culprit);
+    status = CheckVectorsAreListable(view, table, *ends.least, *ends.greatest, &culprit);
   }
   const bool is_of_duckdb20 = scan.is_of_duckdb && reads("file_format");
   if (status.ok() && !is_of_duckdb20) {

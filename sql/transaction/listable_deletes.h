@@ -10,6 +10,7 @@
 //
 // DuckDB compares each delete file with the last one before the range. A deletion vector of DuckDB
 // 1.5 does not date its rows, so a range must not contain both it and the file that it replaces.
+// Nor may it contain a later inlined delete, which DuckDB lists once for each of the two.
 //
 // Thread-safety: a free function.
 #pragma once

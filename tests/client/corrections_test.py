@@ -84,6 +84,11 @@ class CorrectionsTest(unittest.TestCase):
             self.assertEqual(self.duck.sql(counts.format(2, 3)), [(2, 20), (3, 15)])
         else:
             self.assertRaisesRegex(CommandError, "up to snapshot 2, and then", self.duck.sql, counts.format(2, 3))
+        self.duck.sql("DELETE FROM t WHERE i = 50")
+        if client_version() < (2, 0):
+            self.assertRaisesRegex(CommandError, "maintenance apply", self.duck.sql, counts.format(4, 4))
+            self.server.varve("maintenance", "apply")
+        self.assertEqual(self.duck.sql(counts.format(4, 4)), [(4, 1)])
 
     def test_deletion_vectors(self):
         self.duck.sql(f"CALL lake.set_option('write_deletion_vectors', true); {ROWS}"
