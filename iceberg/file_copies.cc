@@ -62,6 +62,8 @@ absl::StatusOr<bool> FileCopies::HasHadAddedFiles() {
   return *has_had_added_files_;
 }
 
+// DuckDB 2.0 also gives statistics to a column that its transaction has added after writing the
+// file. Only their size shows whether the column is stored.
 absl::StatusOr<bool> FileCopies::HasStatisticsOfDefaults(const StoredFile& file,
                                                          const TableSchema& schema) const {
   for (const int64_t column : schema.with_default) {
@@ -69,7 +71,8 @@ absl::StatusOr<bool> FileCopies::HasStatisticsOfDefaults(const StoredFile& file,
         const bool is_stored,
         CommitView(load_.view.state())
             .AnyRow(CommitView::Side::kBefore, kFileColumnStats, {load_.table, column, file.id},
-                    VersionSet::kLive, [](const VisitedRow&) { return true; }));
+                    VersionSet::kLive,
+                    [](const VisitedRow& row) { return row.Int("column_size_bytes") > 0; }));
     if (!is_stored) return false;
   }
   return true;

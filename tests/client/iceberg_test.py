@@ -138,6 +138,11 @@ class IcebergTest(unittest.TestCase):
                 self.duck.sql(f"ALTER TABLE t {change}")
                 self.assert_agrees("i > 17", "ms >= '2024-01-01T00:00:00'")
 
+    def test_rows_get_the_default_of_a_column_that_their_transaction_adds(self):
+        self.duck.sql("CREATE TABLE t (i INT); BEGIN; INSERT INTO t FROM range(20);"
+                      "ALTER TABLE t ADD d INT DEFAULT 7; COMMIT")
+        self.assert_agrees("d = 7")
+
     def test_a_copy_is_made_again_when_a_dropped_column_comes_back(self):
         for undo in ("restore", "t", "--to={}"), ("retract", "{1}"):
             self.duck.sql("CREATE OR REPLACE TABLE t AS SELECT range::UINTEGER AS u, range AS i FROM range(20);"

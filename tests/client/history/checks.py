@@ -33,8 +33,9 @@ def difference(expected, found):
 
 
 def compare(what, expected, found):
-    if Counter(expected) != Counter(found):
-        raise Mismatch(f"{what}: {difference(Counter(expected), Counter(found))}")
+    expected, found = Counter(expected), Counter(found)
+    if expected != found:
+        raise Mismatch(f"{what}: {difference(expected, found)}")
 
 
 def ask(lake, shell, asked):
