@@ -52,6 +52,15 @@ bool ReadsColumn(const RelationSchema& relation, const ScanOptions& options,
          (!options.columns.has_value() || std::ranges::count(*options.columns, *column) > 0);
 }
 
+// DuckDB 2.0 reads the lake's version in every transaction, but its data path only as it attaches.
+bool MayReadDataPath(const RelationSchema& relation, const ScanOptions& options) {
+  if (relation.id != kMetadata || !ReadsColumn(relation, options, "value")) return false;
+  return std::ranges::all_of(options.predicate.terms(), [&](const Term& term) {
+    return term.column != relation.columns.Find("key") || term.op != Comparison::kEqual ||
+           Predicate::TermMatches(term, Datum::Bytes("data_path"));
+  });
+}
+
 // A clean-up reads the paths of the deletion queue, and the ids by which it removes the rows. A
 // search for orphans reads no ids, and must find the files listed.
 enum class QueueReader : uint8_t { kOther, kCleanUp, kOrphanSearch };
@@ -230,8 +239,7 @@ absl::Status ProtectedRows::CheckNewFiles() {
 
 absl::Status ProtectedRows::NoteScan(const RelationSchema& relation,
                                      const ScanOptions& options) const {
-  if (knowledge_ != nullptr && relation.id == kMetadata &&
-      ReadsColumn(relation, options, "value") && !options.with_handles) {
+  if (knowledge_ != nullptr && MayReadDataPath(relation, options) && !options.with_handles) {
     knowledge_->read_at = rows_.base().csn();
     knowledge_->has_written_there = false;  // it may have read the settings for another reason
   }

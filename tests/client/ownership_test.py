@@ -11,8 +11,8 @@ import uuid
 from pathlib import Path
 
 import copies
-from harness import (OWNER_RECORD, BucketServer, CommandError, Server, ServerBeside, eventually, free_port, program,
-                     varve)
+from harness import (OWNER_RECORD, BucketServer, CommandError, Server, ServerBeside, client_version, eventually,
+                     free_port, program, varve)
 
 NO_GRACE = "CALL lake.set_option('delete_older_than', '0 seconds')"
 TWO_FILES = f"{NO_GRACE}; CREATE TABLE t AS FROM range(100) r(i); INSERT INTO t FROM range(100, 200)"
@@ -444,7 +444,9 @@ class HolderTest(unittest.TestCase):
         self.server.varve("relocate", f"{moved}/")
         paths = self.server.varve("sql", "--format=json", "-c",
                                   "SELECT path FROM ducklake_data_file WHERE NOT path_is_relative")
-        self.assertEqual({Path(json.loads(line)["path"]).parent for line in paths.splitlines()}, {moved, moved / "out"})
+        # DuckDB 2.0 resolves links before it registers a file.
+        linked = self.server.folder / "mounted" if client_version() >= (2, 0) else moved / "out"
+        self.assertEqual({Path(json.loads(line)["path"]).parent for line in paths.splitlines()}, {moved, linked})
         self.assertIn(f"{moved}/1.parquet", paths)
 
     def test_the_compaction_of_added_files_is_retracted_only_if_its_outputs_are_gone(self):
