@@ -19,6 +19,8 @@ namespace varve {
 namespace {
 
 constexpr size_t kFirstValue = 2;  // after the row id and the snapshot
+// A file holds this value exactly, as a double, but DuckDB 1.5 cannot convert that back.
+constexpr std::string_view kLeastHugeint = "-170141183460469231731687303715884105728";
 
 absl::StatusOr<std::unique_ptr<DuckDbRows>> LoadTexts(DuckDbConnection* duckdb,
                                                       const proto::FoldInput& input) {
@@ -83,6 +85,10 @@ absl::Status StageValues(DuckDbConnection* duckdb, const proto::FoldInput& input
     StrAppend(&first_changed, " WHEN ", text_of("given." + name), " IS DISTINCT FROM ",
               text_of(StrCat("TRY_CAST(written.", name, " AS ", type, ")")), " THEN ",
               QuoteSqlString(column.name()));
+    if (type.find("HUGEINT") != std::string::npos) {
+      StrAppend(&first_changed, " WHEN contains(", text_of("given." + name), ", '", kLeastHugeint,
+                "') THEN ", QuoteSqlString(column.name()));
+    }
   }
   const std::string given = RowsWith(values);
   VARVE_RETURN_IF_ERROR(WriteStagedFile(duckdb, input, given));
