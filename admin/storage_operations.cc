@@ -13,6 +13,7 @@
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/flush.h"
 #include "lake/migrate/migration.h"
+#include "store/store_health.h"
 #include "tiers/columnar_set.h"
 
 namespace varve::admin {
@@ -162,6 +163,8 @@ absl::StatusOr<Report> RunCompact(const Call& call, const Context& context, Cata
 }
 
 absl::StatusOr<Report> RunRepair(const Call& call, const Context& context, Catalog* catalog) {
+  // A columnar file may be the only whole copy of its rows.
+  VARVE_RETURN_IF_ERROR(VerifyRowStoreFiles(catalog->store()));
   return RunWork({RebuildColumns, "rebuilding", ConclusionOfRepair}, call, context, catalog);
 }
 

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "store/checked_reads.h"
 #include "store/early_writeback.h"
+#include "store/log_marker.h"
 #include "store/open_stores.h"
 #include "store/table_check.h"
 
@@ -22,13 +24,14 @@ class CheckedFileSystem : public rocksdb::FileSystemWrapper {
                                         const rocksdb::FileOptions& options,
                                         std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
                                         rocksdb::IODebugContext* context) override {
-    if (name.ends_with(".sst")) {
-      const absl::Status intact = CheckTable(name);
-      if (absl::IsDataLoss(intact)) {
-        return rocksdb::IOStatus::Corruption(std::string(MessageOf(intact)));
-      }
+    if (!name.ends_with(".sst")) return target()->NewRandomAccessFile(name, options, file, context);
+    const absl::Status intact = CheckTable(name);
+    if (absl::IsDataLoss(intact)) {
+      return rocksdb::IOStatus::Corruption(std::string(MessageOf(intact)));
     }
-    return rocksdb::FileSystemWrapper::NewRandomAccessFile(name, options, file, context);
+    rocksdb::IOStatus status = target()->NewRandomAccessFile(name, options, file, context);
+    if (status.ok()) *file = WithCheckedReads(std::move(*file), name);
+    return status;
   }
 
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
@@ -37,7 +40,7 @@ class CheckedFileSystem : public rocksdb::FileSystemWrapper {
     rocksdb::IOStatus status =
         IfInPlace(name, [&] { return target()->NewWritableFile(name, options, file, context); });
     if (status.ok() && name.ends_with(".log"))
-      *file = std::make_unique<EarlyWritebackFile>(std::move(*file));
+      *file = MarkLogAtFirstWrite(std::make_unique<EarlyWritebackFile>(std::move(*file)), name);
     return status;
   }
 
@@ -56,7 +59,11 @@ class CheckedFileSystem : public rocksdb::FileSystemWrapper {
 
   rocksdb::IOStatus DeleteFile(const std::string& name, const rocksdb::IOOptions& options,
                                rocksdb::IODebugContext* context) override {
-    return IfInPlace(name, [&] { return target()->DeleteFile(name, options, context); });
+    return IfInPlace(name, [&] {
+      const rocksdb::IOStatus status =
+          name.ends_with(".log") ? UnmarkLog(name) : rocksdb::IOStatus::OK();
+      return status.ok() ? target()->DeleteFile(name, options, context) : status;
+    });
   }
 
  private:

@@ -4,6 +4,9 @@
 // the database are looked at: not one that a writer beside us has begun and not finished, and not
 // what a crash left behind.
 //
+// It also checks the reads of iterators (checked_reads.h), and records which write-ahead logs hold
+// commits (log_marker.h).
+//
 // It changes no file of a catalog that has taken the place of an open one (open_stores.h).
 //
 // Thread-safety: any thread.

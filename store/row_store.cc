@@ -21,6 +21,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "store/checked_file_system.h"
+#include "store/checked_reads.h"
 #include "store/durable_file.h"
 #include "store/log_check.h"
 #include "store/log_marker.h"
@@ -124,7 +125,7 @@ enum class OpenMode : uint8_t { kWrite, kReadOnly, kFollow };
 absl::StatusOr<OpenDatabase> OpenRows(const std::string& rows, OpenMode mode,
                                       const std::shared_ptr<rocksdb::Cache>& cache,
                                       rocksdb::Env* env) {
-  VARVE_RETURN_IF_ERROR(CheckLogExists(rows));
+  VARVE_RETURN_IF_ERROR(CheckLogsArePresent(rows));
   VARVE_RETURN_IF_ERROR(CheckLogs(rows));
   rocksdb::DBOptions db_options = DatabaseOptions(env);
   db_options.max_file_opening_threads = FileOpeningThreads(rows);
@@ -146,7 +147,7 @@ absl::StatusOr<OpenDatabase> OpenRows(const std::string& rows, OpenMode mode,
       break;
   }
   VARVE_RETURN_IF_ERROR(FromRocksDb(status, StrCat("opening ", rows)));
-  open.db.reset(db);
+  open.db = WithCheckedReads(std::unique_ptr<rocksdb::DB>(db));
   return open;
 }
 
@@ -409,7 +410,7 @@ absl::StatusOr<std::shared_ptr<RowStore>> RowStore::Create(const std::string& pa
                         FamilyDescriptors(rocksdb::NewLRUCache(defaults.block_cache_bytes)),
                         &handles, &db),
       StrCat("making a row store in ", path)));
-  store->db_.reset(db);
+  store->db_ = WithCheckedReads(std::unique_ptr<rocksdb::DB>(db));
   std::copy(handles.begin(), handles.end(), store->families_.begin());
   VARVE_RETURN_IF_ERROR(WriteDurableFile(StrCat(path, "/", kIdentityFile),
                                          StrCat(kIdentityText, kFormatVersion, "\n")));

@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "store/database_mark.h"
+#include "store/log_marker.h"
 
 namespace varve {
 namespace {
@@ -64,17 +65,15 @@ absl::Status CheckWrites(RowStore* store) {
 absl::Status ReplaceDeletedLog(RowStore* store) {
   assert(!store->read_only());
   const std::string rows = RowsOf(store->path());
-  // A listing may miss both logs while RocksDB replaces one by the next.
-  for (int listing = 0; listing < 2; ++listing) {
-    if (!TakeMark(rows).logs.empty()) return absl::OkStatus();
-  }
+  if (!absl::IsDataLoss(CheckLogsArePresent(rows))) return absl::OkStatus();
   // Only a flush of something starts a new log, and this key does not exist.
   rocksdb::WriteBatch batch;
   batch.Delete(store->family(Family::kDefault), "no_such_key").PermitUncheckedError();
   VARVE_RETURN_IF_ERROR(store->Write(&batch, /*sync=*/false));
   VARVE_RETURN_IF_ERROR(store->Flush());
   LogWarning(StrCat("the write-ahead log in ", rows,
-                    " was deleted; its commits were saved from memory. Never delete files there"));
+                    " was deleted or emptied; its commits were saved from memory. Never change "
+                    "files there"));
   return absl::OkStatus();
 }
 
@@ -85,7 +84,11 @@ bool IsRowStoreDamage(const absl::Status& status) {
 absl::Status VerifyRowStoreFiles(const std::string& path) {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<RowStore> store,
                          RowStore::Open(path, {.read_only = true}));
-  return FromRocksDb(store->db().VerifyChecksum(), StrCat("verifying ", RowsOf(path)));
+  return VerifyRowStoreFiles(*store);
+}
+
+absl::Status VerifyRowStoreFiles(const RowStore& store) {
+  return FromRocksDb(store.db().VerifyChecksum(), StrCat("verifying ", RowsOf(store.path())));
 }
 
 }  // namespace varve

@@ -19,13 +19,14 @@ absl::Status CheckRoomToReopen(const std::string& path);
 // Requires: the store is open for writing.
 absl::Status CheckWrites(RowStore* store);
 
-// If the write-ahead log has been deleted under the open store, saves its commits from memory and
-// starts a new one. Requires: the store is open for writing.
+// If a write-ahead log has been deleted or emptied under the open store, saves its commits from
+// memory and starts a new one. Requires: the store is open for writing.
 absl::Status ReplaceDeletedLog(RowStore* store);
 
 // Whether the error says that a file of a row store is damaged or missing.
 bool IsRowStoreDamage(const absl::Status& status);
 // Reads all files of the row store at `path`, and compares their checksums.
 absl::Status VerifyRowStoreFiles(const std::string& path);
+absl::Status VerifyRowStoreFiles(const RowStore& store);
 
 }  // namespace varve

@@ -98,12 +98,7 @@ class Table {
         !Read(handle.offset, handle.size + kTrailerSize, contents)) {
       return Damaged(name);
     }
-    const std::string_view body = std::string_view(*contents).substr(0, handle.size);
-    const auto compression = static_cast<uint8_t>((*contents)[handle.size]);
-    if (LoadLittleEndian<uint32_t>(contents->data() + handle.size + 1) !=
-        BlockChecksum(body, compression)) {
-      return Damaged(name);
-    }
+    if (!IsIntactBlock(*contents)) return Damaged(name);
     contents->resize(handle.size);
     return absl::OkStatus();
   }
@@ -148,6 +143,13 @@ class Table {
 };
 
 }  // namespace
+
+bool IsIntactBlock(std::string_view block) {
+  if (block.size() < kTrailerSize) return false;
+  const size_t size = block.size() - kTrailerSize;
+  return LoadLittleEndian<uint32_t>(block.data() + size + 1) ==
+         BlockChecksum(block.substr(0, size), static_cast<uint8_t>(block[size]));
+}
 
 absl::Status CheckTable(const std::string& path) {
   Table table(path);

@@ -15,6 +15,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 
@@ -22,5 +23,8 @@ namespace varve {
 
 // Checks one table file. DataLoss names the file and the part that is damaged.
 absl::Status CheckTable(const std::string& path);
+
+// Returns whether the bytes are a block with its trailer, and its checksum matches.
+bool IsIntactBlock(std::string_view block);
 
 }  // namespace varve

@@ -179,7 +179,7 @@ bool HasUnflushedChanges(const CatalogState& state) {
       return true;
     }
   }
-  return false;
+  return !it->status().ok();  // The flush then reports the error.
 }
 
 }  // namespace varve

@@ -181,10 +181,26 @@ class SingleServerTest(CommittingFaults, OperationTest):
                 log.unlink()
             if is_clean:
                 self.server = self.serve(*self.flags)
+                self.assertEqual(self.server.sql("INSERT INTO t VALUES (-1)"), [])
         self.assertRaisesRegex(ChildProcessError, "write-ahead log .* is missing", self.serve, *self.flags)
         self.assertIn("is missing", varve("verify", self.flags[0]).stderr)
         (self.catalog / "rows/UNFLUSHED").unlink()
         self.assertEqual(self.serve(*self.flags).numbers(), self.acknowledged)
+
+    def test_a_lost_write_ahead_log_is_noticed_beside_that_of_an_earlier_run(self):
+        self.start()
+        for lose, problem in (Path.unlink, "missing"), (lambda log: log.write_bytes(b""), "empty"):
+            self.server.stop()
+            self.writer = self.server = self.serve(*self.flags)
+            self.assertTrue(self.commit())
+            self.server.kill()
+            newest = max(self.catalog.glob("rows/*.log"))
+            records = newest.read_bytes()
+            lose(newest)
+            self.assertRaisesRegex(ChildProcessError, f"{newest.name}. is {problem}", self.serve, *self.flags)
+            newest.write_bytes(records)
+            self.server = self.serve(*self.flags)
+            self.assertEqual(self.server.numbers(), self.acknowledged)
 
     def test_a_shutdown_ends_although_the_clock_is_set_back(self):
         library, = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
