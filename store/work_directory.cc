@@ -54,6 +54,11 @@ absl::Status CheckIsLeftover(const std::string& path, std::string_view what) {
 
 }  // namespace
 
+std::string WorkDirectory::PathFor(const std::string& target, std::string_view suffix) {
+  std::filesystem::path path = WithoutTrailingSlashes(target);
+  return path.replace_filename(StrCat(".", path.filename().string(), suffix));
+}
+
 absl::StatusOr<std::unique_ptr<WorkDirectory>> WorkDirectory::Create(std::string target,
                                                                      std::string_view suffix,
                                                                      std::string_view what) {
@@ -62,7 +67,7 @@ absl::StatusOr<std::unique_ptr<WorkDirectory>> WorkDirectory::Create(std::string
     return absl::InvalidArgumentError("the path is empty");
   }
   VARVE_RETURN_IF_ERROR(CheckNothingAt(target));
-  std::string path = StrCat(target, suffix);
+  std::string path = PathFor(target, suffix);
   VARVE_RETURN_IF_ERROR(CheckIsLeftover(path, what));
   std::unique_ptr<WorkDirectory> work(new WorkDirectory(std::move(target), std::move(path)));
   VARVE_RETURN_IF_ERROR(work->MakeParents());

@@ -1,9 +1,11 @@
 // A directory that is filled under a working name and gets its own by one rename at the end: what
 // is at the name is whole, or not there.
 //
-// The working name is the target's with a suffix, so both are on one file system. Whoever works
-// there holds the lock in it (catalog_lock.h); what a killed process left is cleared by the next.
-// Directories above the target that are not there are made, and go again if nothing is published.
+// The working directory of `lakes/sales` is, for example, `lakes/.sales.loading`. So both are on
+// one file system, and no lake can have the working name, because none begins with a dot. Whoever
+// works there holds the lock in it (catalog_lock.h); what a killed process left is cleared by the
+// next. Directories above the target that are not there are made, and go again if nothing is
+// published.
 //
 // Thread-safety: one thread. Ownership: owns the working directory, and removes it when it is
 // destroyed before Publish.
@@ -22,7 +24,9 @@ namespace varve {
 
 class WorkDirectory {
  public:
-  // Makes `target` + `suffix`, empty but for the lock. `what` names the work in messages: "a load".
+  // Returns where the work on `target` is done.
+  static std::string PathFor(const std::string& target, std::string_view suffix);
+  // Makes that directory, empty but for the lock. `what` names the work in messages: "a load".
   // Errors: AlreadyExists (something is at `target`, or at the working name and not left by such
   // work), NotFound (a directory above cannot be made), Unavailable (another process works there).
   static absl::StatusOr<std::unique_ptr<WorkDirectory>> Create(std::string target,

@@ -21,7 +21,7 @@
 
 namespace varve {
 
-// Exports to files are written in TARGET.exporting first (store/work_directory.h).
+// Exports to files are written in a working directory first (store/work_directory.h).
 inline constexpr std::string_view kExportingSuffix = ".exporting";
 
 struct TargetColumn {

@@ -6,7 +6,7 @@
 // and builds the catalog from them. It does so in a WorkDirectory, which becomes the catalog at the
 // very end: a failed or killed load leaves nothing at the path.
 //
-// Thread-safety: one thread. Ownership: the loader owns its working directory, PATH.loading.
+// Thread-safety: one thread. Ownership: the loader owns its working directory.
 #pragma once
 
 #include <cstdint>

@@ -17,6 +17,7 @@
 
 #include "base/strings.h"
 #include "catalog/catalog.h"
+#include "store/work_directory.h"
 #include "tests/catalog/support/catalog_text.h"
 #include "tests/seed.h"
 #include "tests/store/support/child_process.h"
@@ -100,12 +101,13 @@ constexpr std::string_view kSnapshots = "snapshot 0\n snapshot 3\n snapshot 7\n"
 
 // Only what an earlier load left may be cleared away.
 TEST_F(BulkLoad, LeavesAlonePeoplesFilesAtTheNameOfItsWorkingDirectory) {
-  std::filesystem::create_directory(path() + ".loading");
-  std::ofstream(path() + ".loading/mine.txt") << "precious";
+  const std::string working = WorkDirectory::PathFor(path(), ".loading");
+  std::filesystem::create_directory(working);
+  std::ofstream(working + "/mine.txt") << "precious";
   const absl::Status status = BulkLoader::Create(path(), {}).status();
   EXPECT_EQ(status.code(), absl::StatusCode::kAlreadyExists) << status;
-  EXPECT_TRUE(std::filesystem::exists(path() + ".loading/mine.txt"));
-  std::filesystem::remove_all(path() + ".loading");
+  EXPECT_TRUE(std::filesystem::exists(working + "/mine.txt"));
+  std::filesystem::remove_all(working);
   EXPECT_TRUE(BulkLoader::Create(path(), {}).ok());
 }
 

@@ -430,7 +430,7 @@ class DamagedCheckpoint : public Checkpoint {
   void ExpectNotRestored(absl::StatusCode code, const std::string& part) {
     ExpectError(RestoreCheckpoint(directory(), dir_ / "restored").status(), code, part);
     EXPECT_FALSE(fs::exists(dir_ / "restored"));
-    EXPECT_FALSE(fs::exists(dir_ / "restored.restoring"));
+    EXPECT_FALSE(fs::exists(dir_ / ".restored.restoring"));
   }
 
   CheckpointInfo info_;
@@ -550,7 +550,7 @@ TEST_F(Checkpoint, NeedsAPlaceOfItsOwn) {
   ExpectRefused(StrCat(path(), "/inside/"), StatusCode::kInvalidArgument, "inside the catalog");
   ExpectRefused(StrCat(dir_ / "taken", "/../catalog/inside"), StatusCode::kInvalidArgument,
                 "inside the catalog");
-  ExpectRefused(dir_ / "file/checkpoint", StatusCode::kNotFound, "file/checkpoint.making");
+  ExpectRefused(dir_ / "file/checkpoint", StatusCode::kNotFound, "file/.checkpoint.making");
   // A name that begins as the catalog's is not inside it; slashes at the end do not matter.
   MustCreate(StrCat(path(), "-copy//"));
   EXPECT_TRUE(Verified(StrCat(path(), "-copy/")).ok()) << Verified(StrCat(path(), "-copy/"));
@@ -580,13 +580,13 @@ TEST_F(Checkpoint, AfterAFailedWriteIsRefused) {
 }
 
 TEST_F(Checkpoint, ClearsWhatAKilledOneLeftAndNothingElse) {
-  fs::create_directory(dir_ / "checkpoint.making");
-  std::ofstream(dir_ / "checkpoint.making/mine") << "mine";
+  fs::create_directory(dir_ / ".checkpoint.making");
+  std::ofstream(dir_ / ".checkpoint.making/mine") << "mine";
   ExpectRefused(directory(), absl::StatusCode::kAlreadyExists, "is in the way");
-  EXPECT_EQ(ReadWhole(dir_ / "checkpoint.making/mine"), "mine");
-  std::ofstream(dir_ / "checkpoint.making/varve.lock") << "";
+  EXPECT_EQ(ReadWhole(dir_ / ".checkpoint.making/mine"), "mine");
+  std::ofstream(dir_ / ".checkpoint.making/varve.lock") << "";
   MustCreate(directory());
-  EXPECT_FALSE(fs::exists(dir_ / "checkpoint.making"));
+  EXPECT_FALSE(fs::exists(dir_ / ".checkpoint.making"));
   EXPECT_FALSE(fs::exists(StrCat(directory(), "/mine")));
   EXPECT_TRUE(Verified(directory()).ok());
 }
@@ -594,8 +594,8 @@ TEST_F(Checkpoint, ClearsWhatAKilledOneLeftAndNothingElse) {
 TEST_F(Checkpoint, WaitsForNoOtherThatIsBeingMadeThere) {
   const auto work = CatalogLock::Acquire(dir_.path());
   ASSERT_TRUE(work.ok());
-  fs::create_directory(dir_ / "checkpoint.making");
-  const auto lock = CatalogLock::Acquire(dir_ / "checkpoint.making");
+  fs::create_directory(dir_ / ".checkpoint.making");
+  const auto lock = CatalogLock::Acquire(dir_ / ".checkpoint.making");
   ASSERT_TRUE(lock.ok()) << lock.status();
   ExpectRefused(directory(), absl::StatusCode::kUnavailable, "process");
 }

@@ -11,6 +11,7 @@
 
 #include "base/strings.h"
 #include "catalog/catalog.h"
+#include "store/work_directory.h"
 #include "tests/store/support/temp_dir.h"
 #include "tests/tools/program.h"
 
@@ -140,7 +141,7 @@ TEST_F(CheckpointCommand, RefusesPlacesThatAreTakenOrNotThere) {
   ExpectError(RunVarve("", {"checkpoint", "restore", SmallCatalog(), "--to", dir_ / "new"}), 4,
               "is no checkpoint");
   EXPECT_FALSE(fs::exists(dir_ / "new"));
-  EXPECT_FALSE(fs::exists(dir_ / "new.making"));
+  EXPECT_FALSE(fs::exists(dir_ / ".new.making"));
 }
 
 TEST_F(CheckpointCommand, MistakesInItsUseAreUsageErrors) {
@@ -162,10 +163,10 @@ TEST_F(CheckpointCommand, KilledByTheEnvironmentsFailpointLeavesNothingAtItsPlac
   };
   EXPECT_EQ(killed_at("checkpoint/before_rename"), 128 + SIGKILL);
   EXPECT_FALSE(fs::exists(directory()));
-  EXPECT_TRUE(fs::exists(directory() + ".making"));
+  EXPECT_TRUE(fs::exists(WorkDirectory::PathFor(directory(), ".making")));
   EXPECT_EQ(killed_at("checkpoint/before_rename:2"), 0) << "passed once";
   EXPECT_EQ(Verify(directory()).exit_code, 0);
-  EXPECT_FALSE(fs::exists(directory() + ".making"));
+  EXPECT_FALSE(fs::exists(WorkDirectory::PathFor(directory(), ".making")));
   EXPECT_EQ(killed_at("checkpoint/sometime"), 1) << "a name that is misspelt is no run that lived";
 }
 
@@ -180,9 +181,9 @@ TEST(ImportCommand, KilledAtEveryFailpointLeavesNothingAtItsPlace) {
         RunVarve(catalog, words, {.environment = {{"VARVE_FAILPOINT", failpoint}}});
     EXPECT_EQ(killed.exit_code, 128 + SIGKILL) << failpoint;
     EXPECT_FALSE(fs::exists(catalog));
-    EXPECT_TRUE(fs::exists(catalog + ".loading"));
+    EXPECT_TRUE(fs::exists(dir / ".catalog.loading"));
     EXPECT_EQ(RunVarve(catalog, words).exit_code, 0) << failpoint;
-    EXPECT_FALSE(fs::exists(catalog + ".loading"));
+    EXPECT_FALSE(fs::exists(dir / ".catalog.loading"));
     EXPECT_EQ(RunVarve(catalog, {"verify"}).exit_code, 0);
     fs::remove_all(catalog);
   }

@@ -289,7 +289,7 @@ TEST(Export, ThatWasKilledIsClearedByTheNextToTheSamePlace) {
     const Outcome killed = RunVarve(SmallCatalog(), words,
                                     {.environment = {{"VARVE_FAILPOINT", "export/before_finish"}}});
     EXPECT_EQ(killed.exit_code, 128 + SIGKILL);
-    EXPECT_THAT(Entries(dir / "folder"), ElementsAre(StrCat(kind, ".exporting")));
+    EXPECT_THAT(Entries(dir / "folder"), ElementsAre(StrCat(".", kind, ".exporting")));
     const Outcome next = RunVarve(SmallCatalog(), words);
     EXPECT_EQ(next.exit_code, 0) << next.err;
     EXPECT_THAT(Entries(dir / "folder"), ElementsAre(kind));
