@@ -1,5 +1,9 @@
 #include "tools/serve_config.h"
 
+// Some assertions of toml++ 3.3 fail on input that its parser goes on to refuse, such as a lone
+// '['.
+#define TOML_ASSERT(condition) static_cast<void>(0)  // NOLINT(cppcoreguidelines-macro-usage)
+
 #include <gflags/gflags.h>
 #include <toml++/toml.h>
 
@@ -76,6 +80,12 @@ absl::Status SetFlagOfKey(const std::string& file, const std::string& key,
 absl::StatusOr<ServeConfig::Values> ServeConfig::Read() const {
   if (std::error_code error; !std::filesystem::is_regular_file(path_, error)) {
     return UsageError(StrCat("there is no configuration file ", path_));
+  }
+  // toml++ recurses once for each part of a dotted key, so the size also limits its stack.
+  constexpr uintmax_t kMostKibibytes = 32;
+  if (std::error_code error;
+      std::filesystem::file_size(path_, error) > kMostKibibytes << 10 && !error) {
+    return UsageError(StrCat(path_, ": a configuration file may have ", kMostKibibytes, " KiB"));
   }
   toml::table table;
   try {

@@ -2,6 +2,8 @@
 
 import datetime
 import json
+import os
+import random
 import re
 import signal
 import tomllib
@@ -55,11 +57,28 @@ class ConfigTest(OperationTest):
                               ("max_message_mb = 0", "would admit no statement"),
                               (f"max_message_mb = {2**44}", "is too large"),
                               ("tls_certificate = 'missing'", "no certificate"),
-                              ("drain = ", "varve.toml:2: ")):
-            with self.subTest(text):
+                              ("drain = ", "varve.toml:2: "),
+                              ("[", "varve.toml:2: "),
+                              ("[.users]", "varve.toml:2: "),
+                              ("x = [}", "varve.toml:2: "),
+                              ("a." * 16_000 + "a = 1", "the file has no sections"),
+                              ("a." * 100_000 + "a = 1", "may have 32 KiB")):
+            with self.subTest(text[:80]):
                 for done in self.check(f"lakes = 'lakes'\n{text}"), varve("serve", f"--config={self.file}", timeout=60):
                     self.assertNotEqual(done.returncode, 0)
                     self.assertIn(message, done.stderr)
+
+    def test_no_typo_ends_the_program(self):
+        rng = random.Random(1)
+        valid = 'lakes = "lakes"\nworkers = 2\nfollow = false\n'
+        pieces = [*"[]{}.,=#'\"\\\n +-:_\0é", "[[", "]]", '"""', "0x", "1e", "inf", "1979-05-27", "T07:32", "\\u"]
+        for _ in range(int(os.environ.get("VARVE_TEST_TYPOS", 200))):
+            text = valid
+            for _ in range(rng.randint(1, 4)):
+                at = rng.choice([rng.randrange(len(text)), len(text), text.rfind("=") + 1])
+                text = text[:at] + "".join(rng.choices(pieces, k=rng.randint(1, 3))) + text[at + rng.randrange(3):]
+            done = self.check(text)
+            self.assertIn(done.returncode, (0, 2), f"{text!r}: {done.stderr}")
 
     def test_the_shipped_file_passes_also_with_all_that_it_suggests(self):
         issue_certificate(self.folder, "server.crt")
