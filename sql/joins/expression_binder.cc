@@ -16,6 +16,7 @@ using BoundExpression = ExpressionBinder::Bound;
 constexpr size_t kMostExpressionNodes = 2000;
 constexpr size_t kMostNodesOfListedTest = 16;
 constexpr size_t kFewestListedTests = 16;
+constexpr size_t kMostNodesOfCopiedTest = 256;
 
 // Numbers are converted to the type of the higher rank. 0: not a number.
 int RankOfNumber(Oid type) {
@@ -100,6 +101,11 @@ Oid FamilyOf(Oid type) {
 
 bool ExpressionBinder::HasRoom() {
   return ++nodes_ <= kMostExpressionNodes && CheckStack().ok();
+}
+
+// Nested constructs that each copy an operand would double it at every level.
+bool ExpressionBinder::HasRoomForCopy(const JoinExpression& original) {
+  return !original.Has([&](const JoinExpression& /*part*/) { return !HasRoom(); });
 }
 
 JoinExpression ExpressionBinder::Opaque(Oid type) {
@@ -191,7 +197,7 @@ BoundExpression ExpressionBinder::Operator(const PgQuery__AExpr& expression,
     case PG_QUERY__A__EXPR__KIND__AEXPR_DISTINCT:
     case PG_QUERY__A__EXPR__KIND__AEXPR_NOT_DISTINCT: {
       Bound equal = Compare(left, Comparison::kEqual, right, scope);
-      if (!equal.has_value()) return std::nullopt;
+      if (!equal.has_value() || !HasRoomForCopy(*equal)) return std::nullopt;
       Bound both_null =
           Applied(ExpressionKind::kAnd, Applied(ExpressionKind::kIsNull, equal->operands[0]),
                   Applied(ExpressionKind::kIsNull, equal->operands[1]));
@@ -205,7 +211,13 @@ BoundExpression ExpressionBinder::Operator(const PgQuery__AExpr& expression,
 }
 
 void ExpressionBinder::AddAlternative(JoinExpression test, size_t count, JoinExpression* any) {
-  Bound list = count >= kFewestListedTests ? AsAnyBetween(test, plan_) : std::nullopt;
+  // A list copies its operand, so only a small test may become one.
+  size_t size = 0;
+  const auto is_beyond_limit = [&](const JoinExpression& /*part*/) {
+    return ++size > kMostNodesOfCopiedTest;
+  };
+  const bool may_be_listed = count >= kFewestListedTests && !test.Has(is_beyond_limit);
+  Bound list = may_be_listed ? AsAnyBetween(test, plan_) : std::nullopt;
   JoinExpression* const last = any->operands.empty() ? nullptr : &any->operands.back();
   if (!list.has_value() || last == nullptr || last->kind != ExpressionKind::kAnyBetween ||
       last->operands[0] != list->operands[0] || last->operands[1] != list->operands[1]) {

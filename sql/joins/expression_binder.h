@@ -66,6 +66,7 @@ class ExpressionBinder {
 
  private:
   bool HasRoom();
+  bool HasRoomForCopy(const JoinExpression& original);
   Bound TryCondition(const PgQuery__Node& node, const JoinScope& scope, bool tells_null);
   Bound TruthTest(const PgQuery__BooleanTest& test, const JoinScope& scope);
   Bound Operator(const PgQuery__AExpr& expression, const JoinScope& scope);

@@ -113,9 +113,7 @@ BoundValue ExpressionBinder::Column(const PgQuery__ColumnRef& reference, const J
     plan_.sources[found->column.source].references[&reference] = found->column.column;
     return *found;
   }
-  // Each use copies a computed column, so a chain of subqueries could double it at every step.
-  const bool is_too_large = found->Has([&](const JoinExpression& /*part*/) { return !HasRoom(); });
-  return is_too_large ? std::nullopt : Bound(*found);
+  return HasRoomForCopy(*found) ? Bound(*found) : std::nullopt;
 }
 
 BoundValue ExpressionBinder::Constant(const PgQuery__Node& node) {

@@ -42,6 +42,8 @@ RECURSIVE = {
     "AND in OR": nest("a = 2 OR (a = 1 AND (@))", "a = 1", "SELECT a FROM t WHERE @"),
     "BETWEEN": nest("(@) BETWEEN SYMMETRIC true AND true", "a = 1"),
     "BETWEEN and IS": nest("@ BETWEEN true AND true IS TRUE", "true"),
+    "DISTINCT in a filter": nest("(@) IS DISTINCT FROM false", "a = 1", "SELECT a FROM t WHERE @"),
+    "alternatives in a filter": nest("(@) = true" + " OR a = 0" * 16, "a = 1", "SELECT a FROM t WHERE @"),
     "IN": nest("@ IN (true)", "true"),
     "ANY": nest("(@) = ANY ('{t}'::bool[])", "a = 1"),
     "CASE": nest("CASE WHEN a = 1 THEN @ END", "a"),
