@@ -18,11 +18,29 @@ namespace {
 
 thread_local BucketBreaker* breaker_of_thread = nullptr;
 
+class OpenBuckets {
+ public:
+  absl::StatusOr<std::shared_ptr<ObjectStore>> FindOrOpen(const std::string& url) {
+    {
+      const MutexLock lock(&mutex_);
+      if (const auto found = buckets_.find(url); found != buckets_.end()) return found->second;
+    }
+    // This may wait for a source of credentials, which must not delay the other buckets.
+    VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> bucket, OpenObjectStore(url));
+    const MutexLock lock(&mutex_);
+    return buckets_.try_emplace(url, std::move(bucket)).first->second;
+  }
+
+ private:
+  Mutex mutex_;
+  std::map<std::string, std::shared_ptr<ObjectStore>> buckets_ ABSL_GUARDED_BY(mutex_);
+};
+
 }  // namespace
 
 class BucketBreaker::GuardedBucket : public ObjectStore {
  public:
-  explicit GuardedBucket(std::unique_ptr<ObjectStore> bucket) : bucket_(std::move(bucket)) {}
+  explicit GuardedBucket(std::shared_ptr<ObjectStore> bucket) : bucket_(std::move(bucket)) {}
 
   const std::string& url() const override { return bucket_->url(); }
   absl::StatusOr<bool> Create(std::string_view name, std::string_view bytes) override {
@@ -76,7 +94,8 @@ class BucketBreaker::GuardedBucket : public ObjectStore {
 };
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenDataBucket(std::string_view url) {
-  VARVE_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> bucket, OpenObjectStore(url));
+  static auto& buckets = *new OpenBuckets();
+  VARVE_ASSIGN_OR_RETURN(std::shared_ptr<ObjectStore> bucket, buckets.FindOrOpen(std::string(url)));
   return BucketBreaker::Guard(std::move(bucket));
 }
 
@@ -93,7 +112,7 @@ BucketBreaker* BucketBreaker::OfThread() {
   return breaker_of_thread;
 }
 
-std::unique_ptr<ObjectStore> BucketBreaker::Guard(std::unique_ptr<ObjectStore> bucket) {
+std::unique_ptr<ObjectStore> BucketBreaker::Guard(std::shared_ptr<ObjectStore> bucket) {
   assert(bucket != nullptr);
   return std::make_unique<GuardedBucket>(std::move(bucket));
 }

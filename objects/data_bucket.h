@@ -17,7 +17,8 @@
 
 namespace varve {
 
-// OpenObjectStore with BucketBreaker::Guard. `url`: an ObjectPath::bucket_url.
+// Opens the bucket with BucketBreaker::Guard. `url` is an ObjectPath::bucket_url. The process keeps
+// one client for each bucket, so all callers share its connections and its cached credentials.
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenDataBucket(std::string_view url);
 
 class BucketBreaker {
@@ -34,7 +35,7 @@ class BucketBreaker {
 
   // That of the current Scope, for threads that take over some of its work; null: none.
   static BucketBreaker* OfThread();
-  static std::unique_ptr<ObjectStore> Guard(std::unique_ptr<ObjectStore> bucket);
+  static std::unique_ptr<ObjectStore> Guard(std::shared_ptr<ObjectStore> bucket);
 
   // Ends the outages of the buckets that answer again. It waits for the others' timeouts.
   void ProbeAll();

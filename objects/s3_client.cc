@@ -18,11 +18,6 @@ namespace {
 
 constexpr std::string_view kDirectoryBucketSuffix = "--x-s3";
 
-// S3 Express One Zone: BASE--ZONE--x-s3.
-bool IsDirectoryBucket(const S3StoreOptions& options) {
-  return options.dialect == S3Dialect::kAmazon && options.bucket.ends_with(kDirectoryBucketSuffix);
-}
-
 // Without a dot, which the service's wildcard certificate does not cover.
 bool IsHostLabel(std::string_view text) {
   return !text.empty() && text.size() <= 63 && !text.starts_with('-') && !text.ends_with('-') &&
@@ -141,6 +136,10 @@ std::string HintAbout(const HttpAnswer& answer) {
 }
 
 }  // namespace
+
+bool IsDirectoryBucket(const S3StoreOptions& options) {
+  return options.dialect == S3Dialect::kAmazon && options.bucket.ends_with(kDirectoryBucketSuffix);
+}
 
 absl::StatusOr<ServiceEndpoint> BucketEndpoint(const S3StoreOptions& options,
                                                std::string_view region) {

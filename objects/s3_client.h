@@ -28,6 +28,9 @@ struct S3Call {
   bool repeats_after_silence = true;
 };
 
+// Returns whether it is a bucket of S3 Express One Zone, whose name is BASE--ZONE--x-s3.
+bool IsDirectoryBucket(const S3StoreOptions& options);
+
 // Where the bucket is, if it is in this region: its name is in the host or ends the path.
 absl::StatusOr<ServiceEndpoint> BucketEndpoint(const S3StoreOptions& options,
                                                std::string_view region);

@@ -76,7 +76,10 @@ class S3Store : public ObjectStore {
   }
 
   absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view prefix) override {
-    const std::string keys = StrCat(client_.options().prefix, prefix);
+    const std::string wanted = StrCat(client_.options().prefix, prefix);
+    // A directory bucket lists only whole folders.
+    const std::string keys =
+        IsDirectoryBucket(client_.options()) ? wanted.substr(0, wanted.rfind('/') + 1) : wanted;
     S3Call call{.query = {{"list-type", "2"}, {"prefix", keys}}, .result = "ListBucketResult"};
     const auto broken = [&](std::string_view how) {
       return absl::UnavailableError(StrCat("listing ", url(), "/", prefix, ": the service ", how));
@@ -93,6 +96,7 @@ class S3Store : public ObjectStore {
         if (!key.starts_with(keys)) {
           return broken(StrCat("lists '", key, "', which was not asked for"));
         }
+        if (!key.starts_with(wanted)) continue;
         names.emplace(key.substr(client_.options().prefix.size()),
                       object.child("Size").text().as_ullong());
       }

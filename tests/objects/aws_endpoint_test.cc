@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/strings.h"
+#include "objects/data_bucket.h"
 #include "objects/s3_client.h"
 
 namespace varve {
@@ -92,6 +93,16 @@ TEST(AwsStsEndpoint, FollowsThePartition) {
             "https://sts.us-gov-west-1.amazonaws.com");
   EXPECT_EQ(AwsStsEndpoint("cn-north-1", {.dual_stack = true}),
             "https://sts.cn-north-1.api.amazonwebservices.com.cn");
+}
+
+TEST_F(AwsEndpointSettings, ADataBucketIsOpenedOnceWithItsCredentials) {
+  Set("AWS_ENDPOINT_URL", "http://127.0.0.1:1");
+  ASSERT_TRUE(OpenDataBucket("s3://opened").ok());
+  Set("AWS_PROFILE", "missing");
+  EXPECT_TRUE(OpenDataBucket("s3://opened").ok());
+  EXPECT_FALSE(OpenDataBucket("s3://other").ok());
+  Set("AWS_PROFILE", "");
+  EXPECT_TRUE(OpenDataBucket("s3://other").ok());
 }
 
 }  // namespace

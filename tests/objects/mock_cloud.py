@@ -51,7 +51,7 @@ class Request:
         self.query = dict(urllib.parse.parse_qsl(self.url.query, keep_blank_values=True))
         self.body = handler.rfile.read(int(self.headers["Content-Length"] or 0))
         is_virtual = self.headers["Host"].startswith("bucket")
-        self.name = self.path[1:] if is_virtual else self.path.partition("/bucket/")[2]
+        self.name = self.path[1:] if is_virtual else self.path.partition("/bucket")[2].partition("/")[2]
         self.signed = AUTHORIZATION.fullmatch(self.headers["Authorization"] or "")
         self.key, self.scope = (self.signed[2], self.signed[3].split("/")) if self.signed else (None, None)
 
@@ -153,6 +153,8 @@ class Cloud(http.server.ThreadingHTTPServer):
 
     def bucket(self, request):
         if "list-type" in request.query:
+            if request.scope[2] == "s3express" and request.query["prefix"].rpartition("/")[2]:
+                return error(400, "InvalidRequest")  # A directory bucket lists only whole folders.
             return self.page(request.query)
         if request.method == "PUT":
             return self.put(request)

@@ -113,6 +113,12 @@ class ServiceTest(CloudTest):
                           (f"bucket.localhost:{port}", "eu-north-1", "s3")})
         self.assertEqual({name.split("/")[0] for name in self.cloud.objects}, {"express", "lake"})
 
+    def test_a_server_starts_again_on_a_directory_bucket(self):
+        url = "s3://bucket--use1-az4--x-s3/express"
+        self.env.update(AWS_S3_ADDRESSING_STYLE="path")
+        self.serve(url=url)("CREATE TABLE t (x int); INSERT INTO t VALUES (1)")
+        self.assertEqual(self.serve("--follow", url=url, name="second")("SELECT x FROM t"), [(1,)])
+
     def test_cloud_storage_gets_its_own_signature_and_precondition(self):
         self.assertIn("GS_ACCESS_KEY_ID", self.init("gs://bucket/lake", succeeds=False))
         self.env.update(GS_ACCESS_KEY_ID="GOOG1", GS_SECRET_ACCESS_KEY=secret_of("GOOG1"))
