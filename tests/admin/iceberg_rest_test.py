@@ -45,17 +45,17 @@ class ProtocolTest(IcebergTest):
             self.assert_error(self.ask(path, method, body="{}"), 403, "Forbidden", "read-only")
 
     def test_names_stay_text(self):
+        java = basic("admin") | {"X-Client-Version": "Apache Iceberg 1.10.0 (commit 0000000)"}
         for name in "a b", "a+b", "a/b", "100%", "%41", "é?#&", "a.b":
             self.client.create_table(name)
-            for encoded in quote(name, safe=""), quote_plus(name):
-                self.assertEqual(self.ask(f"/main/tables/{encoded}").status, 200, encoded)
+            self.assertEqual(self.ask(f"/main/tables/{quote(name, safe='')}").status, 200, name)
+            self.assertEqual(self.ask(f"/main/tables/{quote_plus(name)}", headers=java).status, 200, name)
 
-    def test_a_plus_is_no_space_for_pyiceberg(self):
+    def test_a_plus_is_no_space_for_other_clients(self):
         self.client.create_table("a b")
-        headers = basic("admin") | {"User-Agent": "PyIceberg/0.10.0"}
-        self.assertEqual(self.ask("/main/tables/a+b", headers=headers).status, 404)
+        self.assertEqual(self.ask("/main/tables/a+b").status, 404)
         self.client.create_table("a+b")
-        self.assertEqual(self.ask("/main/tables/a+b", headers=headers).status, 200)
+        self.assertEqual(self.ask("/main/tables/a+b").status, 200)
 
     def test_the_last_ten_changes_are_offered(self):
         changes = [self.do("insert", 2) for _ in range(12)]

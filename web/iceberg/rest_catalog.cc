@@ -43,10 +43,11 @@ constexpr std::string_view kMetricsEndpoint =
 
 constexpr int kLoadAttempts = 20;
 
-// Java clients write a space as '+'. PyIceberg does not, and 0.10 leaves a '+' as it is.
+// In a path, '+' is itself. But Iceberg's Java library always escapes that character, and before
+// release 1.12 it sends '+' for a space.
 std::vector<std::string> SegmentsOf(const HttpRequest& request) {
   std::vector<std::string> segments = absl::StrSplit(request.encoded_path, '/', absl::SkipEmpty());
-  const bool is_form = !request.Header("user-agent").starts_with("PyIceberg/");
+  const bool is_form = request.Header("x-client-version").starts_with("Apache Iceberg ");
   for (std::string& segment : segments) segment = PercentDecode(segment, is_form);
   return segments;
 }
