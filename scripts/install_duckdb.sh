@@ -19,10 +19,10 @@ esac
 library="@duckdb/node-bindings-linux-$processor@1.5.6-r.1"
 header='duckdb@1.4.4'
 header_sha256=5bb967dcbcd517670ba5f169f238fb9d6787e53752c60ebe24386169d76941ed
-# Only `varve import` loads this one, for files that the first cannot read.
-newer="${library%@*}@2.0.0-r.1"
-newer_sha256=2f9b6e86ad150db10be37ba9488840ef80d13e5bc19cc9c38a67f0969ef3e556
-[[ $newer != *-arm64@* ]] || newer_sha256=7beb1a3497a24a5ae4de0fbd530d369ef32c557e64fef2ccf332ae4e1308a2d5
+# The workers of folds and merges load this one, and so does `varve import` for files that the first cannot read.
+newer="${library%@*}@2.0.1-r.2"
+newer_sha256=54e7d80e9a4ff43c1b630bba24b9c5a60720797bc1d7ea3d4aa1644ba090cd54
+[[ $newer != *-arm64@* ]] || newer_sha256=b103a8c0baed832573e7dfb82f9fcd69c19230f4616f4153f6b508789cc044e2
 
 say() { echo "install_duckdb: $*" >&2; }
 

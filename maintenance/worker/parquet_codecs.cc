@@ -27,7 +27,12 @@ bool FromGzip(std::string_view page, std::string* plain) {
   stream.next_out = reinterpret_cast<Bytef*>(plain->data());
   stream.avail_out = static_cast<uInt>(plain->size());
   if (inflateInit2(&stream, MAX_WBITS + kDetectsHeader) != Z_OK) return false;
-  const bool is_full = inflate(&stream, Z_FINISH) == Z_STREAM_END && stream.avail_out == 0;
+  int result = inflate(&stream, Z_FINISH);
+  // A page may consist of several members.
+  while (result == Z_STREAM_END && stream.avail_out > 0 && inflateReset(&stream) == Z_OK) {
+    result = inflate(&stream, Z_FINISH);
+  }
+  const bool is_full = result == Z_STREAM_END && stream.avail_out == 0;
   inflateEnd(&stream);
   return is_full;
 }

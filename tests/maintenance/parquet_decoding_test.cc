@@ -93,5 +93,12 @@ TEST(ParquetDecodingTest, APageOfAnotherSizeThanItsHeaderSaysIsCorrupt) {
   }
 }
 
+TEST(ParquetDecodingTest, AGzipPageMayHaveSeveralMembers) {
+  const std::string member(
+      "\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\x03\x4b\x4c\x4a\x06\x00\xc2\x41\x24\x35\x03\x00\x00\x00"sv);
+  EXPECT_EQ(Decompress(Codec::kGzip, member + member, 6).value_or(""), "abcabc");
+  EXPECT_FALSE(Decompress(Codec::kGzip, member + member, 7).ok());
+}
+
 }  // namespace
 }  // namespace varve::parquet
