@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <string>
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/lake_version.h"
 #include "lake/guard/violation.h"
 #include "lake/hidden_columns.h"
 
@@ -23,8 +25,11 @@ absl::Status CheckReturningColumns(const CommitView& commit) {
     const std::set<int64_t> shown = before.ShownAt(commit.last_snapshot(Side::kBefore));
     if (shown.empty()) continue;  // the table is new or returns, and its files begin with it
     for (const int64_t column : shown) columns.erase(column);
+    if (columns.empty()) continue;
     VARVE_ASSIGN_OR_RETURN(const auto after, HiddenColumns::Read(&commit, Side::kAfter, table));
-    VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> files, after.FindLiveFilesHiding(columns));
+    VARVE_ASSIGN_OR_RETURN(const std::string version, LakeVersion(commit.transaction().base()));
+    VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> files,
+                           after.FindLiveFilesHiding(columns, MergesSpanSchemaVersions(version)));
     VARVE_ASSIGN_OR_RETURN(const auto rows, after.FindInlinedRowsHiding(columns));
     if (files.empty() && rows.empty()) continue;
     return InvalidCommit(kHiddenColumnRule,

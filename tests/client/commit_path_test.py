@@ -15,10 +15,11 @@ IS_DUCKDB_15 = client_version() < (2, 0)
 
 class LakeTest(unittest.TestCase):
     flags = ()
+    options = ()  # of the ATTACH that creates the lake
 
     def setUp(self):
         self.server = self.enterContext(Server(*self.flags))
-        self.duck = self.server.attach()
+        self.duck = self.server.attach("lake", *self.options)
 
     def value(self, query, shell=None):
         ((value,),) = (shell or self.duck).sql(query)
@@ -205,9 +206,10 @@ class AddedTypesTest(LakeTest):
 
 
 class UnguardedTest(LakeTest):
-    """A lake as PostgreSQL would have it."""
+    """A lake as PostgreSQL would have it, in the version that DuckDB 1.5 may read."""
 
     flags = ("--guard=off",)
+    options = format_1_0()
 
     def test_heal_widens_misread_bounds(self):
         self.duck.sql("CREATE TABLE t AS SELECT 0.00005::FLOAT AS x FROM range(20);"

@@ -6,7 +6,7 @@ import random
 import threading
 import unittest
 
-from harness import CommandError
+from harness import CommandError, client_version
 from history.lake import allow_encryption
 from merge_fixture import BASE, COMPACT, EXPIRE, FLUSH, NO_GRACE, MergeCase, insert
 
@@ -436,9 +436,11 @@ class ByEffectTest(MergeCase):
         def nan(payload):
             return f"'{0x7ff8000000000000 + payload:064b}'::BIT::DOUBLE"
 
-        base = (f"CREATE TABLE t AS SELECT range::INT AS i, {nan(1)} AS x FROM range(100);"
+        # DuckDB 2.0 writes all NaNs alike, and 1.5 confuses the zeros.
+        old, new = ("0::DOUBLE", "'-0.0'::DOUBLE") if client_version() >= (2, 0) else (nan(1), nan(2))
+        base = (f"CREATE TABLE t AS SELECT range::INT AS i, {old} AS x FROM range(100);"
                 "ALTER TABLE t ADD s TEXT DEFAULT 'NULL';")
-        for change in f"x = {nan(2)}", "s = NULL":
+        for change in f"x = {new}", "s = NULL":
             with self.subTest(change):
                 self.assert_conflict(f"UPDATE t SET {change} WHERE i < 12;", "DELETE FROM t WHERE i < 15;",
                                      "the same 12 rows", base)
