@@ -355,7 +355,9 @@ TEST_F(Corruption, ATornLastRecordIsTheUnacknowledgedCommit) {
       continue;
     }
     size_t state = 0;
-    for (size_t size = 0; size <= content.size(); ++size) {
+    WriteWhole(StrCat(path(), "/", file), "");
+    EXPECT_TRUE(absl::IsDataLoss(Catalog::Open(path(), {.read_only = true}).status()));
+    for (size_t size = 1; size <= content.size(); ++size) {
       WriteWhole(StrCat(path(), "/", file), content.substr(0, size));
       const auto catalog = Catalog::Open(path(), {.read_only = true});
       ASSERT_TRUE(catalog.ok()) << catalog.status();

@@ -3,7 +3,7 @@
 import itertools
 import unittest
 
-from harness import Server
+from harness import Server, client_version
 
 # Where each column has its one old value.
 OLD_VALUES = {"first": "INSERT INTO t (k, first) VALUES (1, 1)",
@@ -17,6 +17,8 @@ BOUNDS = """SELECT column_name, min_value, max_value FROM ducklake_table_column_
 class FirstValuesTest(unittest.TestCase):
     def test_columns_with_old_values_beside_columns_without(self):
         leaves = ["empty", "first", "field", "other", "filed", "last"]
+        # DuckDB 2.0 itself gives no bounds to a field whose struct had values.
+        unknown = {*OLD_VALUES, "other"} if client_version() >= (2, 0) else OLD_VALUES
         columns = ["empty INT", "first INT", "s STRUCT(field INT, other INT)", "filed INT", "last INT"]
         for order, rows in itertools.product((columns, columns[::-1]), (1, 20)):
             with self.subTest(order=order, rows=rows), Server() as server:
@@ -24,7 +26,7 @@ class FirstValuesTest(unittest.TestCase):
                 server.sql("UPDATE ducklake_table_column_stats SET min_value = NULL, max_value = NULL")
                 server.attach().sql(f"""INSERT INTO t (k, empty, first, s, filed, last)
                     SELECT 9, 9, 9, {{'field': 9, 'other': 9}}, 9, 9 FROM range({rows})""")
-                self.assertCountEqual(server.sql(BOUNDS), [(leaf, None, None) if leaf in OLD_VALUES
+                self.assertCountEqual(server.sql(BOUNDS), [(leaf, None, None) if leaf in unknown
                                                            else (leaf, "9", "9") for leaf in leaves])
                 reader = server.attach()
                 for key, column in enumerate(("first", "s.field", "filed", "last"), start=1):

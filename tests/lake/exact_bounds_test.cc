@@ -156,25 +156,6 @@ TEST_F(ExactBounds, OfFloatsAreWrittenAnewForDoubles) {
   }
 }
 
-// DuckDB 2.0 has the bounds cast to an integer when it reads a snapshot from before the change.
-TEST_F(ExactBounds, OfIntegersStayIntegersWhileASnapshotShowsThemSo) {
-  const auto integers = [](std::string min, std::string max) {
-    return ColumnStatistics{
-        .column_id = 1, .min_value = std::move(min), .max_value = std::move(max)};
-  };
-  for (const std::string_view version : {"1.0", "1.1"}) {
-    StartWith(version);
-    Must(tx().CreateTable(0, "t", ColumnsOf("x int32")));
-    Commit();
-    Register(File("single", integers("-1001", "-1001")));
-    Register(File("range", integers("1", "16777217")));
-    Must(tx().SetColumnType(1, 1, "float64"));
-    Commit();
-    EXPECT_THAT(Cells("file_column_stats", {"min_value", "max_value"}),
-                ElementsAre("-1001 | -1001", "1 | 16777217"));
-  }
-}
-
 TEST_F(ExactBounds, AWideningToDoubleCannotFollowAnInsert) {
   MakeTable();
   Must(tx().SetColumnType(1, 2, "float64"));

@@ -153,8 +153,18 @@ std::string LakeModel::CheckColumnStats(const LakeRow& row) const {
            !Live("ducklake_data_file", {{"table_id", table}, {"data_file_id", StrCat(values.file)}})
                 .empty();
   };
+  // The rows that are older than an added column may have NULLs in it.
+  SnapshotId table_begin = kNoEnd;
+  SnapshotId column_begin = kNoEnd;
+  for (const Version& column : relations_.at("ducklake_column")) {
+    if (column.row.at("table_id") != row.at("table_id")) continue;
+    table_begin = std::min(table_begin, column.begin);
+    if (column.row.at("column_id") == row.at("column_id")) {
+      column_begin = std::min(column_begin, column.begin);
+    }
+  }
   bool has_null = false;
-  bool may_have_null = false;
+  bool may_have_null = table_begin < column_begin;
   bool nulls_unknown = false;
   NullableText least;
   NullableText most;
