@@ -84,24 +84,12 @@ class MaintenanceTest(PastTest):
         return {path.name for path in self.client.folder.iterdir()} - {name for name, in named}
 
 
-class FoldTest(MaintenanceTest):
-    def sort_by(self, expression):
-        client = self.client
-        with client.commit("altered_table:1", alters=True, objects=1):
-            client.add("sort_info", client.object, 1, client.snapshot, None)
-            client.batch.append(f"INSERT INTO ducklake_sort_expression VALUES ({client.object}, 1, 0, $${expression}$$,"
-                                " 'duckdb', 'DESC', 'NULLS_LAST')")
-            client.add("schema_versions", client.snapshot, client.version, 1)
+class FirstDeletesTest(MaintenanceTest):
+    ducklake_version = "1.0"  # Only DuckDB 1.5 misdates them.
 
     def live_deletes(self):
         (name,), = self.client.query("SELECT path FROM ducklake_delete_file WHERE end_snapshot IS NULL")
         return self.client.open(name)
-
-    def test_files_from_before_the_sort_column_are_folded_unsorted(self):
-        self.insert_files(2)
-        self.do("alter")
-        self.sort_by("c2")
-        self.assertEqual(self.apply(), ["fold"])
 
     def test_the_first_deletes_from_a_folded_file_get_their_snapshot_also_under_a_branch(self):
         self.insert_files(2, 20)
@@ -119,6 +107,22 @@ class FoldTest(MaintenanceTest):
         snapshot = self.do("delete", [7])
         self.assertEqual(self.apply(), ["move deletes"])
         self.assertEqual(self.live_deletes(), {7: snapshot})
+
+
+class FoldTest(MaintenanceTest):
+    def sort_by(self, expression):
+        client = self.client
+        with client.commit("altered_table:1", alters=True, objects=1):
+            client.add("sort_info", client.object, 1, client.snapshot, None)
+            client.batch.append(f"INSERT INTO ducklake_sort_expression VALUES ({client.object}, 1, 0, $${expression}$$,"
+                                " 'duckdb', 'DESC', 'NULLS_LAST')")
+            client.add("schema_versions", client.snapshot, client.version, 1)
+
+    def test_files_from_before_the_sort_column_are_folded_unsorted(self):
+        self.insert_files(2)
+        self.do("alter")
+        self.sort_by("c2")
+        self.assertEqual(self.apply(), ["fold"])
 
     def test_a_writer_that_stays_in_a_transaction_does_not_stop_a_requested_fold(self):
         with self.server.cursor() as writer:
