@@ -5,7 +5,7 @@ import os
 import random
 import unittest
 
-from harness import CommandError, Server
+from harness import CommandError, Server, client_version
 
 SEEDS = int(os.environ.get("VARVE_TEST_HISTORIES", "3"))
 
@@ -109,8 +109,13 @@ class ChangeFeedTest(unittest.TestCase):
         drop = lake.position + 1
         lake.writer.sql("DROP TABLE t")
         self.server.varve("undrop", "t")
-        for first in 0, drop - 1, drop:
-            self.assertRaisesRegex(CommandError, f"go on from {drop + 1}", lake.changes, first, drop + 1)
+        rows = [(-1, kind, i, 0) for kind in ("delete", "insert") for i in range(300) if i != 7]
+        inserted = [(step, "insert", i, 0) for step, ids in ((-1, range(150)), (0, range(150, 300))) for i in ids]
+        for first, earlier in (0, inserted + deleted), (drop - 1, deleted), (drop, []):
+            if client_version() >= (2, 0):
+                self.assertEqual(lake.changes(first, drop + 1), sorted(earlier + rows))
+            else:
+                self.assertRaisesRegex(CommandError, f"go on from {drop + 1}", lake.changes, first, drop + 1)
         self.assertEqual(lake.changes(drop - 1, drop - 1), deleted)
         self.assertEqual(lake.changes(drop + 1, drop + 1), [(-1, "insert", i, 0) for i in range(300) if i != 7])
 
