@@ -124,6 +124,12 @@ absl::StatusOr<Expression> CoerceUnknown(Expression expression, const PgType& to
   return result;
 }
 
+// DuckDB's cast of a long DECIMAL to a float can be off in the last place. That of a text is not.
+std::string CastToFloat(const Expression& number, Oid to) {
+  const bool is_decimal = number.form == Form::kDecimal;
+  return CastTo(is_decimal ? CastTo(number.sql, "VARCHAR") : number.sql, DuckDbTypeName(to));
+}
+
 // Numbers among each other, where DuckDB does it as PostgreSQL does.
 std::optional<Expression> CastNumber(const Expression& number, const PgType& to) {
   const bool is_decimal = number.form == Form::kDecimal;
@@ -150,7 +156,8 @@ std::optional<Expression> CastNumber(const Expression& number, const PgType& to)
     return result;
   }
   Expression result = Retyped(number, to);
-  result.sql = CastTo(number.sql, DuckDbTypeName(to.oid));
+  const bool is_float = to.oid == kFloat8Oid || to.oid == kFloat4Oid;
+  result.sql = is_float ? CastToFloat(number, to.oid) : CastTo(number.sql, DuckDbTypeName(to.oid));
   return result;
 }
 
@@ -394,7 +401,7 @@ std::string AsDecimal(const Expression& number, int32_t scale) {
 }
 
 std::string AsDouble(const Expression& number) {
-  return number.type.oid == kFloat8Oid ? number.sql : CastTo(number.sql, "DOUBLE");
+  return number.type.oid == kFloat8Oid ? number.sql : CastToFloat(number, kFloat8Oid);
 }
 
 Expression Plain(Expression expression) {

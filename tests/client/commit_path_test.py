@@ -205,6 +205,18 @@ class AddedTypesTest(LakeTest):
                     self.server.varve("maintenance", "apply")
 
 
+class FloatFilterTest(LakeTest):
+    def test_a_filter_finds_a_file_by_its_exact_bound(self):
+        rng = random.Random(1)
+        for type_name in "DOUBLE", "FLOAT":
+            self.duck.sql(f"CREATE OR REPLACE TABLE t (x {type_name}, at_ns TIMESTAMP_NS)")
+            for text in "0.9369999999999999", *(repr(rng.uniform(-1, 1)) for _ in range(15)):
+                value = f"'{text}'::{type_name}"
+                self.duck.sql(f"INSERT INTO t SELECT {value}, '2020-01-01' FROM range(20)")
+                # With the second column, the server's general engine answers DuckDB 2.0's query for the files.
+                self.assertEqual(self.rows_of(f"t WHERE x = {value} AND at_ns = '2020-01-01'::TIMESTAMP_NS"), 20, text)
+
+
 class UnguardedTest(LakeTest):
     """A lake as PostgreSQL would have it, in the version that DuckDB 1.5 may read."""
 

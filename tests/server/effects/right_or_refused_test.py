@@ -153,6 +153,12 @@ class RightOrRefusedTest(ComparedTest):
             @ -1.1::float4; power(0::float8, -1); power(-2::float8, 0.5); exp(1000::float8); 2 ^ 10
             var_pop(x) FROM (VALUES ('inf'::float8), (1)) AS v(x); substr('abc', 2, -1)""")
 
+    def test_a_numeric_becomes_the_nearest_float(self):
+        rng = random.Random(1)
+        for text in "0.9369999999999999", *(repr(rng.uniform(-1, 1)) for _ in range(50)):
+            self.agree(f"SELECT upper(x), x::float8 = {text}, x::float4 = ({text})::float4, ({text} + n)::float8"
+                       f" FROM (VALUES ('{text}', 0)) AS v(x, n)")
+
     def test_numerics_have_all_their_digits(self):
         rng = random.Random(1)
 
