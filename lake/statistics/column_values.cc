@@ -239,7 +239,10 @@ OwnedBounds ColumnValues::BoundsUnderLatestType(const DataFileFacts& file,
     return version.interval.end > file.last_write && version.type != column_.type();
   };
   // The text of a float cannot be told from that of a double, so only the writer can vouch for it.
+  // It cannot for a rewrite, which keeps the types of the files that it replaces.
+  const bool is_rewrite = file.first_schema + 1 < file.interval.begin;
   const bool is_vouched_for = column_.may_hold_nans() && HasMarkedBounds(statistics) &&
+                              !is_rewrite &&
                               std::ranges::none_of(column_.versions, is_later_change);
   if (!was_retyped_ || is_vouched_for) return stored;
   return column_.UnderLatestType(file.first_schema, file.last_write, stored);

@@ -1,4 +1,4 @@
-"""Time travel filters a column rightly after its type has been widened."""
+"""Filters are right after a column has been widened, also at earlier snapshots."""
 
 import unittest
 
@@ -26,3 +26,10 @@ class WidenedPastTest(unittest.TestCase):
                         count = f"SELECT count(*) FROM t AT (VERSION => {past}) WHERE x = '{value}'::{type_name}"
                         self.assertEqual(duck.sql(count), [(20,)])
         server.varve("verify", "--read-files")
+
+    def test_floats_that_are_rewritten_after_they_have_become_doubles(self):
+        duck = self.enterContext(Server()).attach()
+        duck.sql("CREATE TABLE t AS SELECT range AS i, 0.47714254::FLOAT AS x FROM range(50);"
+                 "ALTER TABLE t ALTER x TYPE DOUBLE; DELETE FROM t WHERE i < 20;"
+                 "CALL ducklake_rewrite_data_files('lake', delete_threshold => 0.1)")
+        self.assertEqual(duck.sql("SELECT count(*) FROM t WHERE x >= '0.4771425426006317'::DOUBLE"), [(30,)])
