@@ -63,7 +63,7 @@ bool IsFinerThanColumn(const ColumnHistory& column, const DataFileFacts& file, c
 // Returns false if the file is older than the column's change from an exact number to a float.
 bool MayHoldFloats(const ColumnHistory& column, const DataFileFacts& file) {
   return std::ranges::any_of(column.versions, [&](const ColumnHistory::Version& version) {
-    return IsFloatKind(TypeOfColumn(version.type).kind()) &&
+    return version.type.starts_with("float") &&
            (version.interval.begin <= file.last_write || &version == &column.versions.front());
   });
 }
