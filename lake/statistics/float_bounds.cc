@@ -42,9 +42,14 @@ double AsReadBack(Float value) {
   if (!is_fraction) return value;
   const auto scale = static_cast<Float>(static_cast<double>(power));
   const __int128 whole = digits / power;
+  // A longer decimal is a 128-bit number, and a negative one is converted by way of its complement.
+  constexpr size_t kLongestShortDecimal = 19;  // 18 digits and the point
+  const bool is_complemented = value < 0 && text.size() > kLongestShortDecimal;
+  const Float fraction = is_complemented ? static_cast<Float>(digits % power - 1) + 1
+                                         : static_cast<Float>(digits % power);
   const Float read = digits <= __int128{1} << std::numeric_limits<Float>::digits
                          ? static_cast<Float>(digits) / scale
-                         : static_cast<Float>(whole) + static_cast<Float>(digits % power) / scale;
+                         : static_cast<Float>(whole) + fraction / scale;
   return std::copysign(read, value);
 }
 
