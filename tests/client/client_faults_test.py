@@ -131,6 +131,13 @@ CASES = {
         f"INSERT INTO u VALUES (1, 'b'), (2, 'A'); DELETE FROM u WHERE i = 1; {FLUSH} SELECT i FROM u", 2),
 }
 
+# A fault that also concerns the fields of structs is shown for those too.
+FIELD_CASES = {
+    "inlined-floats-widened": (
+        "CREATE TABLE u (s STRUCT(x FLOAT)); BEGIN; INSERT INTO u VALUES ({x: 0.3});"
+        "ALTER TABLE u ALTER s TYPE STRUCT(x DOUBLE); COMMIT; SELECT s.x FROM u", 0.30000001192092896),
+}
+
 
 def answer(statements, options, catalog):
     """The last value that the statements return in a new lake, or their error. The options are those of ATTACH."""
@@ -148,7 +155,8 @@ class ClientFaultsTest(unittest.TestCase):
         self.assertEqual(CASES.keys(), client_faults.LINES.keys())
         server = self.enterContext(postgres())
         formats = [[], format_1_0()] if format_1_0() else [[]]
-        for (fault, (statements, right)), options in itertools.product(CASES.items(), formats):
+        cases = [*CASES.items(), *FIELD_CASES.items()]
+        for (fault, (statements, right)), options in itertools.product(cases, formats):
             with self.subTest(fault, options=options), new_database(server) as conninfo:
                 found = answer(statements, options, f"postgres:{conninfo}")
                 self.assertEqual(found != right, client_faults.release_has(client_version(), fault),

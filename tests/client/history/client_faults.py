@@ -80,7 +80,7 @@ def widened(change):
 
 
 def inlines(changes):
-    """Whether a change may have inlined rows. An UPDATE may inline those of each file separately."""
+    """Whether a change may have inlined rows. DuckDB 2.0 can also do so in an UPDATE beyond the limit."""
     counts = [(change.name, len(change.after.rows - change.before.rows)) for change in changes]
     return any(0 < count and (count <= INLINING_LIMIT or name == "update") for name, count in counts)
 
