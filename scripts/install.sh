@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Puts what a build made in its places: the program with DuckDB's library, the manual page and what shells complete;
-# the library for other programs with its header, and how CMake and pkg-config find it.
+# the library for other programs with its header, and how CMake and pkg-config find it; and the licence notices.
 #
 # Usage: install.sh <build folder> <libduckdb.so> <prefix>     DESTDIR goes before the prefix, if set
 set -euo pipefail
@@ -13,6 +13,7 @@ install -D --strip "$program" "$target/bin/varve"
 install -D -m 644 "$duckdb" "$target/lib/varve/libduckdb.so"
 newer="$(dirname "$duckdb")/libduckdb-2.so" # for the worker, and for imports of DuckDB 2.0's files
 [[ ! -f $newer ]] || install -m 644 "$newer" "$target/lib/varve/libduckdb-2.so"
+"$here/scripts/write_notices.py" "$target/" "$(dirname "$duckdb")"
 
 # put <form> <place>
 put() {

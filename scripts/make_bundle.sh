@@ -3,7 +3,8 @@
 # but those of glibc and GCC in lib/varve, and their licences. It needs Debian or a derivative, whose packages say under
 # which terms a library comes.
 #
-# Usage: make_bundle.sh <build folder> <new folder>     prints the version of glibc that it needs
+# Usage: make_bundle.sh <build folder> <new folder> [--program-only]     prints the version of glibc that it needs
+#   --program-only: leave out the C library, and the libraries that only it loads
 set -euo pipefail
 export LC_ALL=C
 
@@ -12,7 +13,7 @@ build="$(realpath "$1")" root="$(realpath "${2:?usage: make_bundle.sh <build fol
 duckdb="$here/build/third_party/duckdb"
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
-libraries="$root/lib/varve" licenses="$root/share/doc/varve/licenses"
+libraries="$root/lib/varve"
 
 fail() {
   echo "make_bundle: $*" >&2
@@ -28,30 +29,21 @@ needed_by() {
     grep -vE '/(ld-linux[^/]*|lib(c|m|mvec|dl|pthread|resolv|rt|util|anl|stdc\+\+|gcc_s)\.so\.[0-9]+)$' | sort -u
 }
 
-# dpkg knows a file under /lib or under /usr/lib, which are one folder. Fails if no package owns one.
-packages_of() {
-  realpath "$@" | sed -E 's,^(/usr)?,*,' | xargs -d '\n' dpkg-query -S | sed '/^diversion /d; s/: .*//'
-}
-
 DESTDIR="$root" "$here/scripts/install.sh" "$build" "$duckdb/libduckdb.so" ""
 install -m 644 "$duckdb"/libduckdb*.so "$libraries"
 install -D -m 644 -t "$root/share/doc/varve" "$here"/{LICENSE,README.md,CHANGELOG.md,CONTRIBUTING.md}
 cp -r "$here"/{docs,deploy} "$root/share/doc/varve"
-[[ -f $duckdb/LICENSE ]] || fail "$duckdb/LICENSE is missing: run scripts/install_duckdb.sh"
-install -D -m 644 "$duckdb/LICENSE" "$licenses/duckdb"
-cp -rL /usr/share/common-licenses "$licenses" # Debian's copyright files refer to them
 
-ours=("$root/bin/varve" "$(realpath "$root/lib/libvarve.so")")
+ours=("$root/bin/varve")
+if [[ ${3:-} == --program-only ]]; then
+  rm "$root"/lib/libvarve.so*
+else
+  ours+=("$(realpath "$root/lib/libvarve.so")")
+fi
 needed_by "${ours[@]}" "$libraries"/*.so >"$work/needed"
 mapfile -t needed <"$work/needed"
 install -m 644 "${needed[@]}" "$libraries"
-packages_of "${needed[@]}" >"$work/packages" || fail "the licence of a library is unknown"
-# These are compiled into the program from their headers, or linked statically.
-printf '%s\n' librocksdb-dev libabsl-dev libasio-dev libtomlplusplus-dev nlohmann-json3-dev >>"$work/packages"
-sort -u "$work/packages" | while read -r package; do
-  install -m 644 "/usr/share/doc/${package%:*}/copyright" "$licenses/${package%:*}"
-  dpkg-query -W -f='${Package} ${Version}, from the source package ${source:Package} ${source:Version}\n' "$package"
-done >"$licenses/PACKAGES"
+"$here/scripts/write_notices.py" "$root" "$duckdb" "${needed[@]}"
 
 "$here/scripts/lower_glibcxx.py" "${ours[@]}" "$libraries"/*
 

@@ -14,11 +14,9 @@ root="$work/varve"
 DESTDIR="$root" "$here/scripts/install.sh" "$build" "$library" /usr
 install -D -m 644 "$here/deploy/varve.service" "$root/lib/systemd/system/varve.service"
 install -D -m 644 "$here/deploy/varve.toml" "$root/etc/varve/varve.toml"
-install -D -m 644 "$here/LICENSE" "$root/usr/share/doc/varve/copyright"
-cat >>"$root/usr/share/doc/varve/copyright" <<'EOF'
-
-/usr/lib/varve/libduckdb.so is DuckDB's library, by Stichting DuckDB Foundation, under the MIT License.
-EOF
+# Debian wants every notice in this one file, and minimal systems keep no other file of /usr/share/doc.
+(cd "$root/usr/share/doc/varve/licenses" && find . -maxdepth 1 -type f -printf '%P\n' | LC_ALL=C sort | xargs tail -n +1) \
+  >"$root/usr/share/doc/varve/copyright"
 for file in prometheus-alerts.yml grafana-dashboard.json; do
   install -D -m 644 "$here/deploy/$file" "$root/usr/share/doc/varve/$file"
 done

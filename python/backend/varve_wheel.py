@@ -17,11 +17,10 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 VERSION = re.findall(r"project\(Varve VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
 METADATA = f"""\
-Metadata-Version: 2.1
+Metadata-Version: 2.4
 Name: varvelake
 Version: {VERSION}
 Summary: A catalog server for DuckLake, with branches, undo and maintenance
-License: Apache-2.0
 Requires-Python: >=3.10
 Requires-Dist: duckdb>=1.5.2
 """
@@ -64,14 +63,19 @@ def pack(build: Path, output: Path) -> Path:
     """Requires: `build` has the program and its C library."""
     with tempfile.TemporaryDirectory(dir=output) as work:
         bundle = Path(work, "bundle")
-        glibc = run_script("make_bundle.sh", build, bundle).strip()
+        glibc = run_script("make_bundle.sh", build, bundle, "--program-only").strip()
         tag = f"py3-none-manylinux_{glibc.replace('.', '_')}_{platform.machine()}"
         files: dict[str, Path | bytes] = {
             f"varvelake/{file.relative_to(folder)}": file
             for folder, patterns in ((ROOT / "python" / "varvelake", ("*.py", "py.typed")), (bundle, BUNDLED))
             for pattern in patterns for file in sorted(folder.glob(pattern)) if file.is_file()}
         info = f"varvelake-{VERSION}.dist-info"
-        files[f"{info}/METADATA"] = METADATA.encode()
+        notices = bundle / "share/doc/varve/licenses"
+        licenses = {str(file.relative_to(notices)): file for file in sorted(notices.rglob("*")) if file.is_file()}
+        files.update({f"{info}/licenses/{name}": file for name, file in licenses.items()})
+        [expression] = re.findall(r"(?m)^License-Expression: .*\n", licenses["README"].read_text())
+        license_files = "".join(f"License-File: {name}\n" for name in licenses)
+        files[f"{info}/METADATA"] = (METADATA + expression + license_files).encode()
         files[f"{info}/WHEEL"] = f"Wheel-Version: 1.0\nGenerator: varve\nRoot-Is-Purelib: false\nTag: {tag}\n".encode()
         files[f"{info}/entry_points.txt"] = ENTRY_POINTS.encode()
         unfinished = Path(work, "wheel")
@@ -85,7 +89,8 @@ def build_wheel(wheel_directory: str, config_settings: object = None, metadata_d
         sys.exit("varvelake takes no --config-settings")
     if shutil.which("apt-get") is None:
         sys.exit("varvelake is built on Debian: run 'make wheel' on Debian 12, and install that wheel here")
-    missing = run_script("install_packages.sh", "--list", ROOT / "scripts" / "packages.txt", "build", "package").split()
+    missing = run_script("install_packages.sh", "--list", ROOT / "scripts" / "packages.txt",
+                         "build", "client", "package").split()
     if shutil.which("npm") is None:
         missing += run_script("install_packages.sh", "--list", ROOT / "scripts" / "packages-npm.txt").split()
     if missing:
