@@ -18,6 +18,8 @@ from pathlib import Path
 import psycopg2
 from bare_system import NOBODY, ROOT, BareSystem
 
+from tests.python.notices import check_notices
+
 PASSWORD = "secret"
 # As a newer system might have it: a module that the archive's OpenSSL cannot load.
 FOREIGN_OPENSSL_CONFIGURATION = """openssl_conf = init
@@ -165,8 +167,7 @@ class OnBareSystem:
 
     def test_it_has_its_licences_and_needs_the_documented_glibc(self):
         unpacked = self.home / "my programs"
-        for name in ("duckdb", "librocksdb-dev", "libssl3", "common-licenses/LGPL-3"):
-            self.assertGreater((unpacked / "share/doc/varve/licenses" / name).stat().st_size, 500)
+        check_notices(self, unpacked, Path(os.environ["VARVE"]).resolve().parents[1])
         self.assertLessEqual({file.name for file in ROOT.glob("build/third_party/duckdb/libduckdb*.so")},
                              set(os.listdir(unpacked / "lib/varve")))
         self.assertIn(re.search(r"glibc [\d.]+ or later", (unpacked / "README").read_text())[0],

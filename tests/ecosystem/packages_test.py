@@ -1,4 +1,7 @@
-"""What the make targets install resolves on bare Debian 12 and 13, and CMake refuses an unsafe RocksDB."""
+"""What the make targets install resolves on bare Debian 12 and 13, and CMake refuses an unsafe RocksDB.
+
+The Debian package, made of the build that has $VARVE, has its licence notices.
+"""
 
 import os
 import re
@@ -9,6 +12,8 @@ import unittest
 from pathlib import Path
 
 from bare_system import ROOT, BareSystem
+
+from tests.python.notices import check_notices
 
 
 class PackagesTest(unittest.TestCase):
@@ -52,6 +57,16 @@ class PackagesTest(unittest.TestCase):
                 subprocess.run(["scripts/install"], cwd=folder, check=True, capture_output=True,
                                env={"PATH": f"{folder}/bin:{os.environ['PATH']}"})
                 self.assertEqual(Path(folder, precompiled).exists(), are_kept)
+
+    def test_the_debian_package_has_every_notice_in_its_copyright_file(self):
+        build = Path(os.environ["VARVE"]).resolve().parents[1]
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        package = subprocess.check_output(
+            [ROOT / "scripts/make_deb.sh", build, ROOT / "build/third_party/duckdb/libduckdb.so", folder], text=True)
+        subprocess.run(["dpkg-deb", "--extract", package.strip(), folder / "root"], check=True)
+        text = (folder / "root/usr/share/doc/varve/copyright").read_text()
+        check_notices(self, folder / "root/usr", build, text)
+        self.assertTrue((ROOT / "LICENSE").read_text() in text)
 
     def test_cmake_refuses_rocksdb_11_1_to_11_5(self):
         for version, is_refused in {"11.0.4": False, "11.1.0": True, "11.5.9": True, "11.6.0": False}.items():

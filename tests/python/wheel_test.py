@@ -7,6 +7,7 @@ also run with DuckDB 2.0.1.
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -15,6 +16,7 @@ from pathlib import Path
 
 from tests.client.harness import free_port, program
 from tests.client.python_tools import THIRD_PARTY, client_python, run_python
+from tests.python.notices import check_notices
 
 ROOT = Path(__file__).resolve().parents[2]
 OLDEST = THIRD_PARTY / "client-1.5.2/python"
@@ -78,6 +80,43 @@ class WheelTest(unittest.TestCase):
         self.assertLessEqual(int(confirmed[1]), claimed, report)
         if "bookworm" in Path("/etc/os-release").read_text():
             self.assertEqual(claimed, 34)
+
+    def test_it_has_the_notices_of_all_its_parts(self):
+        check_notices(self, self.site / "varvelake", Path(program("VARVE")).parents[1])
+
+    def test_its_metadata_states_the_licences(self):
+        [info] = self.site.glob("*.dist-info")
+        # packaging knows PEP 639 and SPDX's names.
+        expression, *files = self.python("-c", """import sys, packaging.metadata
+metadata = packaging.metadata.Metadata.from_email(open(sys.argv[1]).read())
+print(metadata.license_expression, *metadata.license_files, sep="\\n")""", info / "METADATA").splitlines()
+        notices = self.site / "varvelake/share/doc/varve/licenses"
+        self.assertEqual({name: (info / "licenses" / name).read_bytes() for name in files},
+                         {str(file.relative_to(notices)): file.read_bytes()
+                          for file in notices.rglob("*") if file.is_file()})
+        self.assertLessEqual({"varve", "duckdb", "common-licenses/LGPL-3", "common-licenses/GPL-3",
+                              *re.findall(r"LicenseRef-(\S+)", expression)}, set(files))
+        terms = set(expression.split(" AND "))
+        self.assertLessEqual({"Apache-2.0", "MIT", "BSL-1.0", "ICU", "LGPL-2.1-or-later", "LGPL-3.0-or-later"}, terms)
+        self.assertEqual([term for term in terms if term.startswith(("GPL", "AGPL"))], [])
+        if "bookworm" in Path("/etc/os-release").read_text():
+            reviewed = re.findall(r"(?m)^\w\S*", (ROOT / "scripts/licenses.txt").read_text())
+            self.assertCountEqual(reviewed, {name for name in files if "/" not in name} - {"README", "varve"})
+
+    def test_it_has_only_libraries_that_the_program_loads(self):
+        loaded = re.findall(r"/lib/varve/(\S+)", subprocess.check_output(
+            ["ldd", self.site / "varvelake/bin/varve"], text=True))
+        self.assertCountEqual(os.listdir(self.site / "varvelake/lib/varve"),
+                              [*loaded, "libduckdb.so", "libduckdb-2.so"])
+
+    def test_a_library_under_the_lgpl_can_be_replaced(self):
+        copy = shutil.copytree(self.site / "varvelake", self.folder / "copy", copy_function=os.link)
+        [system] = Path("/usr/lib").glob("*/libmpfr.so.6")
+        (copy / "lib/varve" / system.name).unlink()
+        shutil.copy(system, copy / "lib/varve")
+        done = subprocess.run([copy / "bin/varve", "--version"], env={"LD_DEBUG": "libs"}, capture_output=True,
+                              text=True, check=True)
+        self.assertIn(f"calling init: {copy}/bin/../lib/varve/{system.name}", done.stderr)
 
     def test_the_quick_start(self):
         self.assertRegex(self.python("-c", python_block("README.md")), r"\(1500,\)\n$")
