@@ -82,8 +82,9 @@ TABLES = {
     # Under a URI with # or ?, PyIceberg would write all files to one path. Spark would drop the second slash.
     "hash": ("CREATE TABLE {0} AS SELECT 1 AS x", ("Spark", "SELECT 1 AS x"), NO_URI),
     "question": ("CREATE TABLE {0} AS SELECT 1 AS x", ("Spark", "SELECT 1 AS x"), NO_URI),
-    "slashes": ("CREATE TABLE {0} AS SELECT 1 AS x", ("PyIceberg", "1"),
-                {"Polars": "empty path segment", "PyIceberg": [[1]]}),
+    # DuckDB 2.0 drops the second slash from the paths of its own files. The file for an inlined row keeps it.
+    "slashes": (numbers("data_inlining_row_limit", 10), ("PyIceberg", "1.5"),
+                {"Polars": "empty path segment", "PyIceberg": [[1.5]]}),
 }
 # These tables have a lake and a warehouse of their own, in this folder.
 FOLDERS = {"hash": "a#b", "question": "a?b", "slashes": "a//b"}
