@@ -112,7 +112,8 @@ class SeveralLakesTest(unittest.TestCase):
         self.step(first, second)
         for writer, old_writer, is_released in (second, first, True), (first, second, False), (second, first, False):
             old_writer.stop()
-            eventually(lambda: self.on(writer, "lake0", "public", "CREATE OR REPLACE VIEW lake.v AS SELECT 1") == [])
+            view = f"CREATE VIEW lake.v{len(self.steps)} AS SELECT 1"
+            eventually(lambda: self.on(writer, "lake0", "public", view) == [])
             self.run_as(old_writer, is_released)
             self.step(writer, old_writer)
         for lake in self.steps:
