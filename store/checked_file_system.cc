@@ -1,11 +1,13 @@
 #include "store/checked_file_system.h"
 
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "base/strings.h"
 #include "store/checked_reads.h"
+#include "store/database_mark.h"
 #include "store/early_writeback.h"
 #include "store/log_marker.h"
 #include "store/open_stores.h"
@@ -13,6 +15,11 @@
 
 namespace varve {
 namespace {
+
+bool IsCurrentManifest(const std::filesystem::path& file) {
+  const std::string name = file.filename();
+  return name.starts_with("MANIFEST-") && ManifestMark(file.parent_path()).starts_with(name + " ");
+}
 
 class CheckedFileSystem : public rocksdb::FileSystemWrapper {
  public:
@@ -59,6 +66,7 @@ class CheckedFileSystem : public rocksdb::FileSystemWrapper {
 
   rocksdb::IOStatus DeleteFile(const std::string& name, const rocksdb::IOOptions& options,
                                rocksdb::IODebugContext* context) override {
+    if (IsCurrentManifest(name)) return rocksdb::IOStatus::IOError(name, "CURRENT names it");
     return IfInPlace(name, [&] {
       const rocksdb::IOStatus status =
           name.ends_with(".log") ? UnmarkLog(name) : rocksdb::IOStatus::OK();

@@ -116,5 +116,15 @@ TEST_F(CheckedReadsTest, AFileThatIsCutShortGivesAnErrorThatOutlastsASeek) {
   EXPECT_NE(it->status().ToString().find(files_.back().name), std::string::npos);
 }
 
+TEST_F(CheckedReadsTest, TheCurrentManifestCannotBeDeleted) {
+  const std::string rows = store_->db().GetName();
+  std::string current;
+  ASSERT_TRUE(std::getline(std::ifstream(rows + "/CURRENT"), current));
+  EXPECT_FALSE(store_->db().GetEnv()->DeleteFile(StrCat(rows, "/", current)).ok());
+  const std::string other = StrCat(rows, "/MANIFEST-000000");
+  std::filesystem::copy_file(StrCat(rows, "/", current), other);
+  EXPECT_TRUE(store_->db().GetEnv()->DeleteFile(other).ok());
+}
+
 }  // namespace
 }  // namespace varve
