@@ -151,7 +151,10 @@ std::vector<RelationRef> CommitView::ChangedRelations() const {
 
 bool CommitView::adds_one_snapshot() const {
   const RowChanges::OfRelation* const snapshots = ChangesOf(kSnapshot);
-  return adds_snapshot() && snapshots != nullptr && snapshots->added.size() == 1;
+  // A correction may have replaced the row that the client has sent.
+  const auto is_there = [](const auto& entry) { return entry.second.is_there(); };
+  return adds_snapshot() && snapshots != nullptr &&
+         std::ranges::count_if(snapshots->added, is_there) == 1;
 }
 
 bool CommitView::Changes(RelationId relation) const {
