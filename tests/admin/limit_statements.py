@@ -24,6 +24,18 @@ def json(frame):
     return lambda n: frame.replace("@", f"(repeat('[', {n}) || repeat(']', {n}))::json")
 
 
+# Each turns an expression @ whose value is the integer 1 into another, so they can be nested in any order.
+WRAPPERS = [
+    "(@) + 0", "- - (@)", "abs(@)", "(@)::text::int", "coalesce(@, 0)", "nullif(@, 0)", "greatest(@, a)",
+    "(ARRAY[@])[1]", "(SELECT @)", "(SELECT max(a) FROM t WHERE a IN (@, 2))", "length(substring('xy', 1, @))",
+    "CASE @ WHEN 0 THEN 0 WHEN 1 THEN a END", "CASE WHEN (@) = 1 OR a = 0 THEN 1 END",
+    "((@) IS DISTINCT FROM 0)::int", "((@) IS NOT DISTINCT FROM a)::int", "((@) BETWEEN SYMMETRIC 2 AND 0)::int",
+    "((@) IN (0, a, 2))::int", "((@) = ANY ('{1}'::int[]))::int", "((@, 1) < (2, 0))::int",
+    "((@, a) IN ((1, 1), (1, 2)))::int", "(NOT (@) <> 1 AND a::text LIKE '1%')::int",
+    "(EXISTS (SELECT FROM t WHERE a = (@)))::int", "round((@)::float8)::int", "((@) / 1.0)::int"]
+FRAMES = ["SELECT @ FROM t", "SELECT a FROM t WHERE a = (@)", "SELECT a FROM t ORDER BY (@)",
+          "SELECT a FROM t GROUP BY a HAVING (@) = 1", "UPDATE t SET a = @ RETURNING a"]
+
 # Each returns 1 (or true), at every size.
 RECURSIVE = {
     "parentheses": nest("(@)", "a"),

@@ -1,7 +1,10 @@
 """No statement takes the server down, or reaches the state of its embedded DuckDB."""
 
 import itertools
+import os
+import random
 import re
+import resource
 import tempfile
 import threading
 import unittest
@@ -11,7 +14,7 @@ from pathlib import Path
 from psycopg2.errors import QueryCanceled
 
 from fixture import Server
-from limit_statements import ENDLESS, HUGE_VALUES, RECURSIVE
+from limit_statements import ENDLESS, FRAMES, HUGE_VALUES, RECURSIVE, WRAPPERS
 
 REFUSALS = ("54001", "53200")
 HANG_SECONDS = 300
@@ -47,6 +50,19 @@ class LimitsTest(unittest.TestCase):
                 self.assertEqual(other.fetchall(), [(2,)])
                 with self.subTest(name, depth=depth):
                     self.assertIn(running.result(), ([(1,)], *(REFUSALS if depth > 10 else ())))
+        self.assert_peak_memory_below(800)
+
+    def test_random_nestings_are_answered_or_refused_under_a_cap_on_memory(self):
+        self.serve("--query-memory-mb=64", "--statement-timeout=60s")
+        resource.prlimit(self.server.process.pid, resource.RLIMIT_DATA, (3 << 30, 3 << 30))
+        seed = int(os.environ.get("VARVE_TEST_SEED", random.randrange(2**32)))
+        rng = random.Random(seed)
+        for _ in range(int(os.environ.get("VARVE_TEST_NESTINGS", 100))):
+            wrappers, text = rng.sample(WRAPPERS, rng.randint(1, 4)), "a"
+            for _ in range(rng.choice([3, 12, 25, 40, 80, 400])):
+                text = rng.choice(wrappers).replace("@", text)
+            text = rng.choice(FRAMES).replace("@", text)
+            self.assertIn(self.sql(text), ([(1,)], "0A000", *REFUSALS), f"seed {seed}: {text}")
         self.assert_peak_memory_below(800)
 
     def test_deep_statements_within_the_limits_are_answered(self):
