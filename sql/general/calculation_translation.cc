@@ -49,7 +49,7 @@ absl::StatusOr<Expression> Translator::Calculate(std::string_view op, Expression
   VARVE_ASSIGN_OR_RETURN(left, CoerceTo(std::move(left), {type}));
   const bool is_safe = divides && IsIntegerType(type) && IsSafeDivisor(right);
   VARVE_ASSIGN_OR_RETURN(right, CoerceTo(std::move(right), {type}));
-  if (divides && !is_safe) {
+  if ((divides && !is_safe) || !IsIntegerType(type)) {
     if (op == "%" && !IsIntegerType(type)) {
       return NoOperator(op, &left, right, location);
     }

@@ -58,6 +58,18 @@ absl::StatusOr<Decimal> Apply(char op, const Decimal& a, const Decimal& b) {
   }
 }
 
+// DuckDB answers an overflow with an infinity, where PostgreSQL raises an error.
+absl::Status OfFloats(char sign, Oid type, double a, double b, ColumnVector* result) {
+  if (sign == '/' && b == 0 && !std::isnan(a)) return DivisionByZero();
+  double value = sign == '+' ? a + b : sign == '-' ? a - b : sign == '*' ? a * b : a / b;
+  if (type == kFloat4Oid) value = static_cast<float>(value);
+  if (std::isinf(value) && std::isfinite(a) && std::isfinite(b)) {
+    return MakeError(sqlstate::kNumericValueOutOfRange, "value out of range: overflow");
+  }
+  result->AppendFloat64(value);
+  return absl::OkStatus();
+}
+
 absl::Status OfIntegers(char op, Oid type, int64_t a, int64_t b, ColumnVector* result) {
   if (b == 0) {
     return DivisionByZero();
@@ -125,13 +137,10 @@ int64_t ArithmeticFunction(std::string_view op, Oid type) {
         return absl::OkStatus();
       };
     } else if (type == kFloat4Oid || type == kFloat8Oid) {
-      function.call = [](const RunContext&, std::span<const Datum> arguments,
-                         ColumnVector* result) {
-        if (arguments[1].float64_value() == 0 && !std::isnan(arguments[0].float64_value())) {
-          return DivisionByZero();
-        }
-        result->AppendFloat64(arguments[0].float64_value() / arguments[1].float64_value());
-        return absl::OkStatus();
+      function.call = [sign, type](const RunContext&, std::span<const Datum> arguments,
+                                   ColumnVector* result) {
+        return OfFloats(sign, type, arguments[0].float64_value(), arguments[1].float64_value(),
+                        result);
       };
     } else {
       function.call = [sign, type](const RunContext&, std::span<const Datum> arguments,
