@@ -122,6 +122,11 @@ absl::Status FileCopies::Ensure(const TableFile& file, const TableSchema& schema
   // With the id, because deletes name a copy by its path, and a file can be added twice.
   FileKey key(".copy");
   key.Add(copy.SerializeAsString()).Add(file.data.id).Add(file.data.bytes);
+  // The copies of release 0.5 have NULL for a field that is read from the path.
+  for (const proto::FoldColumn& column : copy.input().path_columns()) {
+    const auto field = schema.fields.find(column.id());
+    if (field != schema.fields.end() && field->second.parent != kNoParent) key.Add(column.id());
+  }
   AddSchemaToKey(schema, &key);
   return load_.Ensure(
       key,

@@ -4,6 +4,7 @@
 #include <array>
 #include <cmath>
 #include <map>
+#include <set>
 #include <string_view>
 
 #include "base/ducklake_type.h"
@@ -12,6 +13,7 @@
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "iceberg/refusal.h"
+#include "lake/protect/new_files.h"
 #include "maintenance/position_deletes.h"
 #include "relations/handle.h"
 
@@ -55,8 +57,15 @@ void AddBounds(const Field& field, const VisitedRow& statistics, FileMetrics* me
   metrics->upper_bounds[field.id] = EncodeSingleValue(type, upper);
 }
 
+// The bounds of an added file come from another writer's footer. Old writers have compared bytes as
+// signed numbers, so the bounds of texts and decimals are not certain.
+bool IsOrderedAlikeByAllWriters(const Type& type) {
+  return type.kind() != TypeKind::kDecimal && type.physical() != PhysicalType::kBytes &&
+         type.kind() != TypeKind::kUuid;
+}
+
 absl::Status AddStatistics(const TableSchema& schema, const Field& field, const Entry& file,
-                           const VisitedRow& statistics, FileMetrics* metrics) {
+                           bool is_added, const VisitedRow& statistics, FileMetrics* metrics) {
   for (const std::string_view bound : {"min_value", "max_value"}) {
     if (IsOutOfRange(*field.type, statistics.Text(bound))) {
       return Refusal(StrCat("column ", schema.PathOf(field), " has a value in ", file.path(),
@@ -69,7 +78,7 @@ absl::Status AddStatistics(const TableSchema& schema, const Field& field, const 
   if (const int64_t nulls = statistics.Int("null_count"); nulls >= 0) {
     metrics->null_counts[field.id] = nulls;
   }
-  AddBounds(field, statistics, metrics);
+  if (!is_added || IsOrderedAlikeByAllWriters(*field.type)) AddBounds(field, statistics, metrics);
   // Polars skips a file that has a null count for a decimal, but no bounds.
   if (field.type->kind() == TypeKind::kDecimal && !metrics->lower_bounds.contains(field.id)) {
     metrics->null_counts.erase(field.id);
@@ -100,6 +109,13 @@ absl::StatusOr<std::vector<FileMetrics>> ReadMetrics(const TableLoad& load,
   }
   if (files.empty()) return metrics;
   const CommitView lake(load.view.state());
+  std::set<int64_t> added;
+  for (const auto& [id, index] : files) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_added,
+                           lake.AnyRow(CommitView::Side::kBefore, kDataFile, {load.table, id},
+                                       VersionSet::kBoth, IsAddedFile));
+    if (is_added) added.insert(id);
+  }
   for (const auto& column : schema.fields) {
     const Field& field = column.second;
     if (!field.type.has_value()) continue;
@@ -112,7 +128,8 @@ absl::StatusOr<std::vector<FileMetrics>> ReadMetrics(const TableLoad& load,
         VersionSet::kLive, [&](const VisitedRow& row) {
           const auto file = files.find(row.Key(2));
           if (file == files.end()) return absl::OkStatus();
-          return AddStatistics(schema, field, *entries[file->second], row, &metrics[file->second]);
+          return AddStatistics(schema, field, *entries[file->second], added.contains(file->first),
+                               row, &metrics[file->second]);
         }));
   }
   return metrics;

@@ -1,16 +1,40 @@
 #include "iceberg/table_metadata.h"
+#include "absl/time/clock.h"
 
 #include <algorithm>
 #include <cassert>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <utility>
 
 namespace varve::iceberg {
+
+namespace {
+
+// Snapshot times never fall, so they lie in the future after the clock has been ahead. An engine
+// that takes the last snapshot before its own time would then read old rows. So such a snapshot is
+// dated just after the one before it.
+std::map<int64_t, int64_t> ServedMillis(const proto::IcebergHistory& history, absl::Time now) {
+  constexpr absl::Duration kClockSkew = absl::Minutes(1);
+  std::map<int64_t, int64_t> millis;  // by snapshot id
+  std::optional<int64_t> previous;
+  for (const proto::IcebergSnapshot& snapshot : history.snapshots()) {
+    const bool is_future = snapshot.millis() > absl::ToUnixMillis(now);
+    previous = is_future ? previous.value_or(absl::ToUnixMillis(now - kClockSkew)) + 1
+                         : std::max(snapshot.millis(), previous.value_or(snapshot.millis()));
+    millis[snapshot.id()] = *previous;
+  }
+  return millis;
+}
+
+}  // namespace
 
 std::string WriteTableMetadata(const TableHistory& history, std::string_view location) {
   const proto::IcebergHistory& stored = history.stored();
   assert(!stored.snapshots().empty());
   const proto::IcebergSnapshot& latest = *stored.snapshots().rbegin();
+  const std::map<int64_t, int64_t> millis = ServedMillis(stored, absl::Now());
   int64_t last_column = 0;
   for (const auto& column : stored.column_types())
     last_column = std::max(last_column, column.first);
@@ -18,7 +42,7 @@ std::string WriteTableMetadata(const TableHistory& history, std::string_view loc
                 {"table-uuid", history.record().table_uuid()},
                 {"location", location},
                 {"last-sequence-number", latest.sequence()},
-                {"last-updated-ms", latest.millis()},
+                {"last-updated-ms", millis.at(latest.id())},
                 {"last-column-id", last_column},
                 {"current-schema-id", latest.schema()},
                 {"default-spec-id", stored.specs_size() - 1},
@@ -37,7 +61,7 @@ std::string WriteTableMetadata(const TableHistory& history, std::string_view loc
   for (const proto::IcebergSnapshot& snapshot : stored.snapshots()) {
     Json listed = {{"snapshot-id", snapshot.id()},
                    {"sequence-number", snapshot.sequence()},
-                   {"timestamp-ms", snapshot.millis()},
+                   {"timestamp-ms", millis.at(snapshot.id())},
                    {"manifest-list", LocationOf(snapshot.list_path())},
                    {"summary", Json::parse(snapshot.summary())},
                    {"schema-id", snapshot.schema()}};
@@ -46,7 +70,7 @@ std::string WriteTableMetadata(const TableHistory& history, std::string_view loc
     // Travel by time takes the last entry before that time.
     if (snapshot.follows_gap()) table.erase("snapshot-log");
     table["snapshot-log"].push_back(
-        {{"snapshot-id", snapshot.id()}, {"timestamp-ms", snapshot.millis()}});
+        {{"snapshot-id", snapshot.id()}, {"timestamp-ms", millis.at(snapshot.id())}});
   }
   return table.dump();
 }

@@ -65,16 +65,22 @@ absl::StatusOr<std::string> ConvertLeaf(const proto::FoldColumn& column, std::st
   return served;
 }
 
-// `stored` describes `value`. Null: the file lacks the column.
+using PathColumns = google::protobuf::RepeatedPtrField<proto::FoldColumn>;
+
+// `stored` describes `value`. Null: the file lacks the column. A column or a field that is
+// `in_path` has the value of the file's folder in every row.
 absl::StatusOr<std::string> Convert(const proto::FoldColumn& column, const ParquetField* stored,
-                                    const std::string& value) {
-  if (stored == nullptr) {
+                                    const std::string& value, const PathColumns& in_path) {
+  const auto constant = std::ranges::find(in_path, column.id(), &proto::FoldColumn::id);
+  if (stored == nullptr || constant != in_path.end()) {
+    const proto::FoldColumn& given = constant != in_path.end() ? *constant : column;
     VARVE_ASSIGN_OR_RETURN(const std::string type, DuckDbTypeOf(column));
     const ParquetField whole = FieldOf(column);
     return Convert(
         column, &whole,
-        StrCat(column.has_initial_default() ? QuoteSqlString(column.initial_default()) : "NULL",
-               "::", type));
+        StrCat(given.has_initial_default() ? QuoteSqlString(given.initial_default()) : "NULL",
+               "::", type),
+        PathColumns());
   }
   const bool is_struct = column.type() == "struct";
   if (column.fields().empty() != stored->fields.empty() ||
@@ -92,7 +98,7 @@ absl::StatusOr<std::string> Convert(const proto::FoldColumn& column, const Parqu
                                  ? item
                                  : StrCat("struct_extract_at(", is_struct ? value : item, ", ",
                                           inner - stored->fields.data() + 1, ")");
-    VARVE_ASSIGN_OR_RETURN(const std::string converted, Convert(field, inner, part));
+    VARVE_ASSIGN_OR_RETURN(const std::string converted, Convert(field, inner, part, in_path));
     if (column.type() == "list") {
       return StrCat("list_transform(", value, ", lambda ", item, ": ", converted, ")");
     }
@@ -108,16 +114,10 @@ absl::StatusOr<std::string> QueryOfCopy(const proto::IcebergCopy& job,
                                         const ParquetLayout& layout) {
   const auto& in_path = job.input().path_columns();
   std::vector<std::string> items;
-  for (proto::FoldColumn column : job.columns()) {
-    const ParquetField* stored = FindField(layout.columns, column.id());
-    if (const auto constant = std::ranges::find(in_path, column.id(), &proto::FoldColumn::id);
-        constant != in_path.end()) {
-      stored = nullptr;
-      column.clear_initial_default();
-      if (constant->has_initial_default()) column.set_initial_default(constant->initial_default());
-    }
+  for (const proto::FoldColumn& column : job.columns()) {
+    const ParquetField* const stored = FindField(layout.columns, column.id());
     const std::string value = stored == nullptr ? "" : "_varve_file." + QuoteSqlName(stored->name);
-    VARVE_ASSIGN_OR_RETURN(const std::string item, Convert(column, stored, value));
+    VARVE_ASSIGN_OR_RETURN(const std::string item, Convert(column, stored, value, in_path));
     items.push_back(StrCat(item, " AS ", QuoteSqlName(column.name())));
   }
   return StrCat("SELECT ", StrJoin(items, ", "), " FROM ", ReadParquet({job.input().file()}),

@@ -22,16 +22,22 @@ bool IsMapped(const proto::FoldInput& input) {
   return !input.mapping().empty() || !input.path_columns().empty();
 }
 
-// Writers give the element of a list various names.
+// The fields of a list or a map go by their positions, in Parquet as in DuckDB, whatever they are
+// called. A map's key has the lower id.
 void ApplyMapping(const google::protobuf::RepeatedPtrField<proto::FoldColumn>& mapping,
-                  bool is_nested, std::vector<ParquetField>* fields) {
-  for (ParquetField& field : *fields) {
+                  bool is_collection, std::vector<ParquetField>* fields) {
+  std::vector<const proto::FoldColumn*> by_id;
+  for (const proto::FoldColumn& mapped : mapping) by_id.push_back(&mapped);
+  std::ranges::sort(by_id, {}, &proto::FoldColumn::id);
+  for (size_t position = 0; position < fields->size(); ++position) {
+    ParquetField& field = (*fields)[position];
     field.id = -1;
-    for (const proto::FoldColumn& mapped : mapping) {
-      const bool is_element = is_nested && mapping.size() == 1 && fields->size() == 1;
-      if (!is_element && !EqualsIgnoreCase(mapped.name(), field.name)) continue;
-      field.id = mapped.id();
-      ApplyMapping(mapped.fields(), /*is_nested=*/true, &field.fields);
+    for (size_t i = 0; i < by_id.size(); ++i) {
+      const bool is_mapped = is_collection ? i == position && by_id.size() == fields->size()
+                                           : EqualsIgnoreCase(by_id[i]->name(), field.name);
+      if (!is_mapped) continue;
+      field.id = by_id[i]->id();
+      ApplyMapping(by_id[i]->fields(), field.is_collection, &field.fields);
     }
   }
 }
@@ -52,7 +58,7 @@ absl::StatusOr<ParquetLayout> ReadMappedLayout(DuckDbConnection* duckdb,
                                                const proto::FoldInput& input) {
   VARVE_RETURN_IF_ERROR(DecryptParquet(input.file(), input.encryption_key()));
   VARVE_ASSIGN_OR_RETURN(ParquetLayout layout, ReadParquetLayout(duckdb, input.file()));
-  if (IsMapped(input)) ApplyMapping(input.mapping(), /*is_nested=*/false, &layout.columns);
+  if (IsMapped(input)) ApplyMapping(input.mapping(), /*is_collection=*/false, &layout.columns);
   return layout;
 }
 
