@@ -14,6 +14,10 @@ namespace varve {
 namespace {
 
 constexpr long long kMaxBody = 64 << 10;
+// The library gives each connection a thread. Only half of them may wait for a further request, so
+// that idle browsers never keep a probe waiting.
+constexpr int kThreads = 64;
+constexpr int kMostKeptConnections = kThreads / 2;
 
 HttpRequest RequestOf(const mg_request_info& info) {
   HttpRequest request = {.method = info.request_method,
@@ -77,11 +81,16 @@ int HttpServer::AnswerRequest(mg_connection* connection, void* server) {
   const HttpServer& self = *static_cast<const HttpServer*>(server);
   HttpRequest request = RequestOf(*mg_get_request_info(connection));
   HttpResponse response;
-  if (ReadBody(connection, &request)) {
+  const bool is_whole = ReadBody(connection, &request);
+  if (is_whole) {
     response = self.AnswerOf(request);
   } else {
     response = self.options_.refuse(413, "the request is too long");
-    mg_disable_keep_alive(connection);  // the rest of it is not read
+  }
+  // The rest of a long request is not read.
+  if (!is_whole || self.connections_ > kMostKeptConnections) {
+    mg_disable_keep_alive(connection);
+    response.headers.insert(response.headers.end(), {"Connection", "close"});
   }
   Send(response, request.method != "HEAD", connection);
   return response.status;
@@ -136,10 +145,11 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
   }
   std::unique_ptr<HttpServer> server(new HttpServer(std::move(handler), std::move(options)));
   const std::string address = StrCat(host, ":", *port);
+  const std::string threads = StrCat(kThreads);
   const char* settings[] = {"listening_ports",
                             address.c_str(),
                             "num_threads",
-                            "8",
+                            threads.c_str(),
                             "request_timeout_ms",
                             "10000",
                             "enable_keep_alive",
@@ -153,6 +163,13 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string&
                             nullptr};
   mg_callbacks callbacks{};
   callbacks.log_message = LogNothing;
+  callbacks.init_connection = [](const mg_connection* connection, void** /*data*/) {
+    ++static_cast<HttpServer*>(mg_get_user_data(mg_get_context(connection)))->connections_;
+    return 0;
+  };
+  callbacks.connection_close = [](const mg_connection* connection) {
+    --static_cast<HttpServer*>(mg_get_user_data(mg_get_context(connection)))->connections_;
+  };
   // Before the first request, which the library would answer with 404.
   callbacks.init_context = [](const mg_context* context) {
     mg_set_request_handler(const_cast<mg_context*>(context), "/**", AnswerRequest,

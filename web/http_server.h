@@ -89,6 +89,7 @@ class HttpServer {
   HttpResponse AnswerOf(const HttpRequest& request) const;
 
   std::atomic<bool> is_stopping_ = false;
+  std::atomic<int> connections_ = 0;  // each occupies a thread, also while it is idle
   const Handler handler_;
   const HttpOptions options_;
   mg_context* context_ = nullptr;
