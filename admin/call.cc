@@ -10,6 +10,7 @@
 #include "catalog/actor.h"
 #include "catalog/audit.h"
 #include "catalog/catalog_state.h"
+#include "lake/files/storage_access.h"
 #include "lake/revived_files.h"
 #include "maintenance/maintenance.h"
 #include "maintenance/worker_row_merger.h"
@@ -88,16 +89,12 @@ absl::StatusOr<Report> RunWithCuts(const Call& call, const Context& context,
   for (std::set<int64_t> cut_tables;;) {
     absl::StatusOr<Report> report = call.operation().run(call, context, catalog.get());
     const std::optional<NeededCut> cut = NeededCutOf(report.status());
-    if (!cut.has_value() || context.worker_program.empty() ||
-        !cut_tables.insert(cut->table).second) {
-      return report;
-    }
+    if (!cut.has_value() || !cut_tables.insert(cut->table).second) return report;
     const auto refusal = [&](std::string_view remark) {
       return absl::FailedPreconditionError(StrCat(MessageOf(report.status()), ". ", remark));
     };
-    if (!context.may_write_files) {
-      return refusal("A server with --maintain or --write-delete-files would cut the file");
-    }
+    if (context.worker_program.empty()) return refusal("In a catalog-only lake, no file is cut");
+    if (context.forbids_new_files) return refusal("With --forbid-new-files, no file is cut");
     if (call.is_dry_run()) return refusal("Without --dry-run, the file is cut first");
     context.release_turn();
     if (!hold.has_value()) hold = catalog->Current();
@@ -247,14 +244,7 @@ absl::StatusOr<Report> Run(const Call& call, const Context& context) {
 }
 
 absl::Status CheckMayUseDataPath(const Context& context, std::string_view doing) {
-  if (context.worker_program.empty()) {
-    return absl::FailedPreconditionError(StrCat("only a server or the command varve can ", doing));
-  }
-  // Writers choose the data path, and the server would use it with its own rights.
-  if (context.may_write_files || context.caller.server_role == Role::kAdmin)
-    return absl::OkStatus();
-  return absl::PermissionDeniedError(
-      StrCat("permission denied: on a server without --maintain, only an admin can ", doing));
+  return context.worker_program.empty() ? RefuseWithoutStorage(doing) : absl::OkStatus();
 }
 
 std::unique_ptr<RowMerger> RowMergerFor(const Context& context, const Catalog& catalog) {

@@ -80,10 +80,9 @@ struct Context {
   std::string metadata_schema = "public";  // of the lake that `open_lake` opens
   GuardMode guard = GuardMode::kRefuse;    // for merges
   RetentionFlags retention;                // of the server
-  // The path of varve, which does the Parquet work of maintenance. Empty: this is another program.
+  // The path of varve, which does the Parquet work. If it is empty, the lake is catalog-only.
   std::string worker_program;
-  bool may_write_files = false;    // in the data path, also unasked
-  bool forbids_new_files = false;  // even those of a merge or a restore
+  bool forbids_new_files = false;  // of merges, restores and cuts
   // Gives up the commit turn that `open_lake` has taken.
   std::function<void()> release_turn = [] {};
   // The caller with its rights on LAKE@ref, which need not exist. Null: as `caller` everywhere.

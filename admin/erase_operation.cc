@@ -30,6 +30,7 @@
 #include "lake/files/lake_storage.h"
 #include "lake/files/ownership.h"
 #include "lake/retract/commits_in_doubt.h"
+#include "maintenance/client/footers.h"
 #include "maintenance/file_deletion.h"
 #include "maintenance/fold_runner.h"
 #include "maintenance/job_folder.h"
@@ -183,10 +184,14 @@ class Erasure {
     VARVE_ASSIGN_OR_RETURN(const TableDirectories directories, LoadDirectories(catalog_, view));
     VARVE_ASSIGN_OR_RETURN(const FoldPlanner planner,
                            FoldPlanner::Open(&catalog_, view, request_.urgency, now));
+    const auto count_leaves = [&](const VisitedRow& file, const std::string& path) {
+      return CountLeavesOfFile(directories, FooterPlace::Of(file, path));
+    };
     Survey survey{.retained = retained};
     for (const TableName& table : table_.tables) {
-      VARVE_ASSIGN_OR_RETURN(const TableResidue residue,
-                             FindResidue(view, directories, retained, table.id, folded_));
+      VARVE_ASSIGN_OR_RETURN(
+          const TableResidue residue,
+          FindResidue(view, directories, retained, table.id, count_leaves, folded_));
       VARVE_ASSIGN_OR_RETURN(survey.plans.emplace_back(), planner.PlanErasure(table, residue));
       for (const TableFile& file : residue.files) {
         survey.files.push_back({file.data.id, file.data.path, now, view.csn() + 1});

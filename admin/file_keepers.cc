@@ -299,11 +299,13 @@ absl::StatusOr<std::vector<Keeper>> KeepersOfSnapshot(const Catalog& main, Snaps
   return keepers;
 }
 
-absl::StatusOr<std::optional<HealthCheck>> CheckOwnership(const Catalog& main) {
+absl::StatusOr<std::optional<HealthCheck>> CheckOwnership(const Catalog& main, bool uses_storage) {
   const std::shared_ptr<const CatalogState> state = main.LatestState();
   const ReadView view(state, state->last_snapshot);  // which holds no file
   if (!CheckHasLake(*view.state()).ok()) return std::nullopt;
-  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(main, view));
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, uses_storage
+                                                            ? ReadOwnership(main, view)
+                                                            : ReadOwnershipIfSeen(main, view));
   std::string found = ownership.Explanation();
   if (found.empty()) return std::nullopt;
   if (ownership.holder.has_value()) {
@@ -324,13 +326,7 @@ absl::StatusOr<std::optional<HealthCheck>> CheckOwnership(const Catalog& main) {
     StrAppend(&found, ", so no orphan is deleted");
   }
   return HealthCheck{std::string(kOwnershipCheck), Health::kWatch, std::move(found),
-                     ownership.kind == FileOwnership::Kind::kShared
-                         ? StrCat("once each lake named here is gone, delete ", kOwnerRecordName,
-                                  " and run varve adopt")
-                         : StrCat(ownership.kind == FileOwnership::Kind::kUnknown
-                                      ? "an outage needs no action; otherwise, "
-                                      : "",
-                                  "once no other catalog needs these files: varve adopt")};
+                     ownership.Remedy()};
 }
 
 }  // namespace varve::admin

@@ -31,7 +31,7 @@ absl::StatusOr<std::vector<Keeper>> KeepersOfSnapshot(const Catalog& main, Snaps
                                                       const RetentionFlags& flags);
 
 // nullopt: the catalog may delete as much as an owner.
-absl::StatusOr<std::optional<HealthCheck>> CheckOwnership(const Catalog& main);
+absl::StatusOr<std::optional<HealthCheck>> CheckOwnership(const Catalog& main, bool uses_storage);
 inline constexpr std::string_view kOwnershipCheck = "ownership";
 
 }  // namespace varve::admin

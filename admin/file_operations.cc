@@ -43,11 +43,6 @@ absl::StatusOr<Report> RunWhy(const Call& call, const Context& context, Catalog*
 
 absl::StatusOr<Report> RunAdopt(const Call& call, const Context& context, Catalog* catalog) {
   VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*catalog->LatestState()), kNoLake));
-  // Writers choose the data path, and the server would write there with its own rights.
-  if (!context.may_write_files && context.caller.server_role != Role::kAdmin) {
-    return absl::PermissionDeniedError(
-        "permission denied: on a server without --maintain, only an admin of all lakes can adopt");
-  }
   Report report;
   const absl::StatusOr<std::vector<std::string>> warnings = CheckNeededFiles(
       catalog->Current(), call.Boolean("allow_missing_files"), [&](uint64_t done, uint64_t total) {
@@ -107,8 +102,8 @@ counts for each of its holders. FILE is a path or its last parts.)"}},
        .run = RunAdopt,
        .layout = Layout::kLines,
        .help = {.summary = "make this catalog the one that deletes the lake's files", .details = R"(
-An import, a restored backup, a recovery and a copy delete none of the files that they
-have inherited until they adopt them. The former owner then deletes no file any more.
+An import, a restored backup, a recovery and a copy delete no file until they adopt the
+lake. The former owner then deletes no file any more.
 Run it once no other catalog needs the files.)"}},
   };
 }

@@ -20,9 +20,7 @@ namespace {
 absl::StatusOr<Report> RunIcebergCheck(const Call& call, const Context& context, Catalog* catalog) {
   const ReadView view = catalog->Current();
   VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*view.state()), kNoLake));
-  if (context.worker_program.empty()) {
-    return absl::FailedPreconditionError("this needs a server, or 'varve iceberg check'");
-  }
+  VARVE_RETURN_IF_ERROR(CheckMayUseDataPath(context, "check tables for Iceberg"));
   VARVE_ASSIGN_OR_RETURN(const auto names, NameIndex::Load(view));
   VARVE_ASSIGN_OR_RETURN(const std::vector<TableName> tables,
                          names->SelectTables(call.Text("name")));

@@ -31,7 +31,7 @@ constexpr Parameter kExclude = {"exclude", &kText, "NAME,…",
 constexpr Parameter kSquash = {"squash", &kBoolean, "",
                                "make one snapshot, without the rows that the branch has removed"};
 constexpr Parameter kStrict = {"strict", &kBoolean, "",
-                               "refuse if both sides have changed the rows of a table"};
+                               "refuse a table whose rows both sides have changed; default: true"};
 
 absl::StatusOr<MergeRequest> RequestOf(const Call& call, const Context& context, RowMerger* rows) {
   for (const Parameter& list : {kOnly, kExclude}) {
@@ -45,7 +45,7 @@ absl::StatusOr<MergeRequest> RequestOf(const Call& call, const Context& context,
       .selection = {.only = call.Text(kOnly.name), .exclude = call.Text(kExclude.name)},
       .squash = call.Boolean(kSquash.name),
       .rows = rows,
-      .strict = call.Boolean(kStrict.name),
+      .strict = !call.Has(kStrict.name) || call.Boolean(kStrict.name),
       .may_write =
           [&context](const std::string& branch) {
             const absl::StatusOr<Caller> caller = context.CallerOn(branch);
@@ -258,7 +258,7 @@ std::vector<Operation> MergeOperations() {
   diff_columns.push_back({"state"});
   diff_columns.push_back({"columns"});
   return {{.name = "branch_diff",
-           .parameters = {kName},
+           .parameters = {kName, kStrict},
            .role = Role::kReader,
            .access = Access::kRead,
            .columns = std::move(diff_columns),

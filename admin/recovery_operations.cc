@@ -12,6 +12,7 @@
 #include "catalog/ref_state.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/other_lakes.h"
+#include "lake/files/storage_access.h"
 #include "lake/heal/report_table.h"
 #include "lake/row_merger.h"
 #include "maintenance/file_contents.h"
@@ -45,14 +46,12 @@ absl::StatusOr<Report> RunHeal(const Call& call, const Context& context, Catalog
   VARVE_ASSIGN_OR_RETURN(options.choices, ParseChoices(call.Text("choose")));
   VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*catalog->LatestState()), kNoLake));
   const bool reads_all = call.Boolean("read_files");
-  const absl::Status may_read = CheckMayUseDataPath(context, "read files");
-  if (reads_all) VARVE_RETURN_IF_ERROR(may_read);
-  const absl::StatusOr<std::vector<FileColumn>> nans =
-      FindUnstatedNans(*catalog, may_read.ok() ? context.worker_program : "", reads_all,
-                       [&](uint64_t done, uint64_t total) {
-                         context.release_turn();
-                         context.progress("reading files", done, total, 0);
-                       });
+  if (reads_all) VARVE_RETURN_IF_ERROR(CheckMayUseDataPath(context, "read files"));
+  const absl::StatusOr<std::vector<FileColumn>> nans = FindUnstatedNans(
+      *catalog, context.worker_program, reads_all, [&](uint64_t done, uint64_t total) {
+        context.release_turn();
+        context.progress("reading files", done, total, 0);
+      });
   if (reads_all) VARVE_RETURN_IF_ERROR(nans.status());
   options.unstated_nans = nans.value_or(std::vector<FileColumn>());
   VARVE_ASSIGN_OR_RETURN(Report report, ReportOf(Heal(catalog, options)));
@@ -87,10 +86,26 @@ absl::StatusOr<ReadView> ViewOfTag(const std::string& name, const Context& conte
   return ReadView(std::move(state), snapshot);
 }
 
+// In a catalog-only lake, it refuses the restores that would have to read files.
+class MergerWithoutFiles final : public RowMerger {
+ public:
+  absl::StatusOr<RowMergeResult> Merge(const RowMergeRequest& /*request*/) override {
+    return RefuseWithoutStorage("compare its rows");
+  }
+  absl::Status Upload(const RowMergeResult& /*rows*/) override {
+    return RefuseWithoutStorage("write its rows");
+  }
+  void Keep(const RowMergeResult& /*rows*/) override {}
+  void AllowReading(bool /*may_read*/) override {}
+};
+
 template <UndoRequest::What what>
 absl::StatusOr<Report> RunUndo(const Call& call, const Context& context, Catalog* catalog) {
-  const std::unique_ptr<RowMerger> rows =
-      call.Boolean("metadata_only") ? nullptr : RowMergerFor(context, *catalog);
+  std::unique_ptr<RowMerger> rows;
+  if (!call.Boolean("metadata_only")) {
+    rows = context.worker_program.empty() ? std::make_unique<MergerWithoutFiles>()
+                                          : RowMergerFor(context, *catalog);
+  }
   UndoRequest request{.what = what,
                       .name = call.Text("name"),
                       .to = call.Number("to_snapshot"),
@@ -122,18 +137,12 @@ absl::StatusOr<Report> RunRetract(const Call& call, const Context& /*context*/, 
 absl::StatusOr<Report> RunRelocate(const Call& call, const Context& /*context*/, Catalog* catalog) {
   const std::string data_path = call.Text("data_path");
   VARVE_ASSIGN_OR_RETURN(const Relocation planned, Relocate(catalog, data_path, /*dry_run=*/true));
-  std::vector<std::string> warnings;
   const bool visits_target = !call.Boolean("skip_check");
   if (planned.from != planned.to && visits_target) {
-    VARVE_ASSIGN_OR_RETURN(warnings, CheckRelocationTarget(catalog->Current(), planned));
+    VARVE_RETURN_IF_ERROR(CheckRelocationTarget(catalog->Current(), planned));
   }
   VARVE_ASSIGN_OR_RETURN(Report report,
                          ReportOf(Relocate(catalog, data_path, call.is_dry_run(), visits_target)));
-  report.warnings = std::move(warnings);
-  if (!IsAbsolutePath(planned.to)) {
-    report.warnings.push_back(StrCat("the data path '", planned.to, "' is relative, so each ",
-                                     "client reads and writes below its own working directory"));
-  }
   if (visits_target && !call.is_dry_run()) {
     const auto left = CheckFilesLeftOutside(catalog->Current());
     if (!left.ok()) {

@@ -5,13 +5,13 @@
 #include <string_view>
 #include <utility>
 
+#include "base/file_url.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/upkeep/file_paths.h"
 #include "catalog/upkeep/path_aliases.h"
 #include "lake/files/lake_storage.h"
 #include "objects/file_probe.h"
-#include "objects/missing_bucket.h"
 
 namespace varve::admin {
 namespace {
@@ -64,47 +64,32 @@ absl::Status RefuseTarget(const Relocation& relocation, std::string_view cause) 
              "; if only clients can see it, pass --skip-check (in SQL, skip_check => true)"));
 }
 
-// The verdict on a target that could not be probed.
-absl::StatusOr<std::vector<std::string>> JudgeProbeError(const Relocation& relocation,
-                                                         const absl::Status& error) {
-  if (IsMissingBucket(error)) {
-    return RefuseTarget(relocation, StrCat("its bucket does not exist (", MessageOf(error), ")"));
-  }
-  return std::vector{StrCat(relocation.to, " was not checked: ", MessageOf(error))};
-}
-
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> CheckRelocationTarget(const ReadView& view,
-                                                               const Relocation& relocation) {
+absl::Status CheckRelocationTarget(const ReadView& view, const Relocation& relocation) {
   assert(relocation.to.ends_with('/'));
+  if (!IsAbsolutePath(WithoutFileScheme(relocation.to))) {
+    return RefuseTarget(relocation,
+                        "it is relative, so each client would take it for another folder");
+  }
   VARVE_ASSIGN_OR_RETURN(const std::vector<SampledFile> sample,
                          SampleOfFiles(view, relocation.from));
   FileProbe probe;
   // A lake without files needs no directory, but it needs its bucket. Any name shows that.
   if (sample.empty()) {
     const absl::Status asked = probe.Exists(StrCat(relocation.to, "probe")).status();
-    return asked.ok() ? std::vector<std::string>() : JudgeProbeError(relocation, asked);
+    return asked.ok() ? asked : RefuseTarget(relocation, MessageOf(asked));
   }
-  std::vector<SampledFile> missing;
+  std::vector<std::string> missing;
   for (const SampledFile& file : sample) {
     const absl::StatusOr<bool> exists = probe.Exists(StrCat(relocation.to, file.path), file.size);
-    if (!exists.ok()) return JudgeProbeError(relocation, exists.status());
-    if (!*exists) missing.push_back(file);
+    if (!exists.ok()) return RefuseTarget(relocation, MessageOf(exists.status()));
+    if (!*exists) missing.push_back(file.path);
   }
-  if (missing.empty()) return std::vector<std::string>();
-  const std::string finding = StrCat(missing.size(), " of ", sample.size(),
-                                     " sampled files are not there or are truncated, such as ");
-  for (const SampledFile& file : missing) {
-    const absl::StatusOr<bool> stayed = probe.Exists(StrCat(relocation.from, file.path), file.size);
-    if (!stayed.ok()) break;
-    if (*stayed) {
-      return RefuseTarget(relocation, StrCat(finding, file.path, ", which is still in ",
-                                             relocation.from, "; copy the files first"));
-    }
-  }
-  return std::vector{StrCat("as this machine sees ", relocation.to, ", ", finding,
-                            missing.front().path, "; if the path is wrong, relocate again")};
+  if (missing.empty()) return absl::OkStatus();
+  return RefuseTarget(relocation, StrCat(missing.size(), " of ", sample.size(),
+                                         " sampled files are not there or are truncated, such as ",
+                                         missing.front(), "; copy the files first"));
 }
 
 absl::StatusOr<std::optional<std::string>> CheckFilesLeftOutside(const ReadView& view) {

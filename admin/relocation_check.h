@@ -1,15 +1,13 @@
 // Looks for a lake's files at the place that `relocate` is about to name.
 //
-// The machine that has the catalog may not see the files at all, so only evidence refuses a target:
-// its bucket does not exist, or it lacks all or part of a file that is still at the old place.
-// Anything else that could not be confirmed is a warning.
+// A target is refused unless this process finds the files there, since a mistyped one would leave
+// every table unreadable.
 //
 // Thread-safety: a free function; any thread.
 #pragma once
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
@@ -17,10 +15,9 @@
 
 namespace varve::admin {
 
-// Probes a sample of the files in `view`, which is the lake before the relocation, and returns the
-// warnings. FailedPrecondition: the target is wrong.
-absl::StatusOr<std::vector<std::string>> CheckRelocationTarget(const ReadView& view,
-                                                               const Relocation& relocation);
+// Probes a sample of the files in `view`, which is the lake before the relocation.
+// FailedPrecondition: the target is wrong, or cannot be checked.
+absl::Status CheckRelocationTarget(const ReadView& view, const Relocation& relocation);
 
 // For the lake after the relocation: a warning if a file outside its data path is missing.
 absl::StatusOr<std::optional<std::string>> CheckFilesLeftOutside(const ReadView& view);

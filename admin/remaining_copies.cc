@@ -125,6 +125,13 @@ class CopyCensus {
     return absl::OkStatus();
   }
 
+  // The erasure reports Iceberg's derived files by itself.
+  bool IsOfTable(const std::string& path) const {
+    const auto is_derived = [&](const std::string& folder) { return path.starts_with(folder); };
+    return table_.Owns(path) && std::ranges::none_of(table_.derived_folders, is_derived) &&
+           !FileNameOf(path).starts_with(kOwnerRecordName);
+  }
+
   absl::Status AddOrphans() {
     VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> storage, OpenLakeFolder(view_));
     std::vector<std::string> stored;
@@ -136,11 +143,12 @@ class CopyCensus {
       }
       VARVE_ASSIGN_OR_RETURN(const auto listed, storage->ListFolder(folder));
       std::ranges::copy_if(listed, std::back_inserter(stored),
-                           [&](const std::string& path) { return table_.Owns(path); });
+                           [&](const std::string& path) { return IsOfTable(path); });
     }
-    VARVE_ASSIGN_OR_RETURN(const auto orphans, FindOrphans(main_.Current(), stored));
+    VARVE_ASSIGN_OR_RETURN(const auto orphans, FindOrphans(main_.Current(), stored,
+                                                           [](std::string_view) { return true; }));
     AddIfAny("orphans, or files of open transactions", orphans.size(),
-             "ducklake_delete_orphaned_files, or --maintain=orphans");
+             "ducklake_delete_orphaned_files deletes Parquet files; delete others by hand");
     return absl::OkStatus();
   }
 

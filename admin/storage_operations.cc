@@ -175,6 +175,11 @@ Verdict CompactionVerdict(const Report& report) {
 }
 
 absl::StatusOr<Report> RunMigrate(const Call& call, const Context& /*context*/, Catalog* catalog) {
+  if (!call.Has("to_version") && !call.is_dry_run()) {
+    return absl::InvalidArgumentError(
+        "a migration cannot be undone, so name its target: --to=1.0, which DuckDB 1.5 and 2.0 can "
+        "attach, or --to=1.1, which needs DuckDB 2.0 (in SQL, to_version => '1.1')");
+  }
   const std::string to =
       call.Has("to_version") ? call.Text("to_version") : std::string(kNewestDuckLake);
   VARVE_ASSIGN_OR_RETURN(
@@ -248,7 +253,7 @@ RELATION, rebuilds only those relations, unconditionally. For inconsistent rows,
 'varve heal'.)"}},
       {.name = "migrate",
        .parameters = {{"to_version", &kText, "1.0|1.1",
-                       "target version; DuckDB before 2.0 needs 1.0; default: 1.1", "to"},
+                       "target version, required; DuckDB before 2.0 needs 1.0", "to"},
                       kDryRun},
        .role = Role::kMaintainer,
        .dry_run_role = Role::kReader,

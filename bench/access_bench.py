@@ -33,7 +33,7 @@ WORKLOADS = {
 def connect(varve: str, has_users: bool) -> Iterator[Cursor]:
     with tempfile.TemporaryDirectory() as folder:
         catalog = f"--catalog={folder}/lake"
-        subprocess.run([varve, "import", f"--from=csv:{SAMPLE}", catalog], check=True, capture_output=True)
+        subprocess.run([varve, "import", "--heal", f"--from=csv:{SAMPLE}", catalog], check=True, capture_output=True)
         if has_users:
             subprocess.run([varve, "user", "add", "bench", "--role=writer", catalog], input=b"pw\n", check=True)
         with subprocess.Popen([varve, "serve", catalog, "--listen=127.0.0.1:0", "--sync=off", "--guard=off"],

@@ -57,7 +57,7 @@ class Server:
             self.process = subprocess.Popen(
                 [harness.program("VARVE"), "serve", f"--catalog={self.directory}", f"--store={self.store}",
                  f"--listen=127.0.0.1:{self.port}", f"--http=127.0.0.1:{self.http}", "--take-over-after=2s",
-                 "--retract-abandoned"], stdout=subprocess.PIPE, stderr=log, env=os.environ | environment)
+                 ], stdout=subprocess.PIPE, stderr=log, env=os.environ | environment)
         assert self.process.stdout and self.process.stdout.readline(), Path(log.name).read_text()
 
     def stop(self, how: signal.Signals = signal.SIGKILL) -> None:

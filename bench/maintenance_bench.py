@@ -247,7 +247,7 @@ def first_delete_seconds(options: argparse.Namespace, *flags: str) -> float:
 
 
 def report_deletes(options: argparse.Namespace) -> None:
-    as_sent, rewritten = first_delete_seconds(options), first_delete_seconds(options, "--write-delete-files")
+    as_sent, rewritten = first_delete_seconds(options, "--nowrite-delete-files"), first_delete_seconds(options)
     print(f"the first delete from a folded file: {as_sent * 1000:.0f} ms as sent, "
           f"{rewritten * 1000:.0f} ms if the server rewrites the delete file")
 
@@ -265,7 +265,7 @@ def merge_seconds(options: argparse.Namespace, on_main: str) -> tuple[float, flo
 
         def merge() -> float:
             start = time.perf_counter()
-            catalog.run("CALL varve.merge('b')")
+            catalog.run("CALL varve.merge('b', strict => false)")
             return time.perf_counter() - start
 
         merging, longest = pool.submit(merge), 0.0

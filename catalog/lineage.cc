@@ -98,8 +98,9 @@ absl::StatusOr<std::optional<LastSnapshot>> ReadLastSnapshot(
 proto::Lineage LineageOfHeir(const std::string& home, const LastSnapshot& last, bool is_import) {
   proto::Lineage lineage = NewLineage(home);
   lineage.set_inherited_until(std::max(lineage.created(), last.time));
+  // A server of release 0.5 on the same log takes these two values to mean that no file is its own.
   lineage.set_first_own_file(last.next_file_id);
-  lineage.set_newest_inherited_name(kAnyNameTime);
+  lineage.set_newest_inherited_name(INT64_MAX);
   lineage.set_awaits_adoption(true);
   lineage.set_is_import(is_import);
   return lineage;

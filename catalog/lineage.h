@@ -20,9 +20,6 @@ namespace varve {
 
 class Commit;
 
-// The newest_inherited_name of a copy whose files have not been looked at yet.
-inline constexpr int64_t kAnyNameTime = INT64_MAX;
-
 // As long as that of a copy is not saved, all that it has is inherited.
 absl::StatusOr<proto::Lineage> ReadLineage(const Catalog& catalog);
 // The same, and commits it if it is not the stored one. Requires: the catalog takes commits.

@@ -12,5 +12,5 @@ branch="load/$(date +%Y%m%d-%H%M%S)-$$"
 varve branch create "$branch" --for=7d "${lake[@]}"  # in case this script is killed
 trap 'varve branch drop "$branch" "${lake[@]}"' EXIT
 LAKE_DATABASE="lake@$branch" "$@"
-varve merge "$branch" --strict "${lake[@]}"
+varve merge "$branch" "${lake[@]}"
 trap - EXIT  # the merge has dropped it

@@ -112,7 +112,9 @@ class TableLoader {
     next.NoteCheckedAt(view.csn());
     next.RemoveFirst(next.CountOutdated(*view.state(), options_.lease, absl::Now()));
     const bool must_save = !next.is_saved() || has_new_name;
-    if (must_save || served.metadata.empty()) {
+    const bool is_of_future =
+        next.stored().snapshots().rbegin()->millis() > absl::ToUnixMillis(absl::Now());
+    if (must_save || served.metadata.empty() || is_of_future) {
       std::string metadata = WriteTableMetadata(next, LocationOf(folder->files->parent()));
       if (must_save) VARVE_RETURN_IF_ERROR(Save(metadata, name, &*folder->files, &next));
       served.metadata = std::move(metadata);

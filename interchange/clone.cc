@@ -30,13 +30,15 @@ absl::StatusOr<CloneSummary> CloneCatalog(const ReadView& origin, const std::str
   const std::string rows = StrCat("csv:", work->path(), "/rows");
   ExportOptions export_options = {.history = true, .clone_data_path = options.data_path};
   export_options.on_progress = [&](const ExportProgress& at) { report("reading", at.rows); };
-  VARVE_RETURN_IF_ERROR(ExportCatalog(origin, rows, export_options).status());
+  VARVE_ASSIGN_OR_RETURN(ExportSummary exported, ExportCatalog(origin, rows, export_options));
   ImportOptions import_options = {.keep_anomalies = true};  // those that the origin has
   import_options.is_new_lake = true;
   import_options.on_progress = [&](const ImportProgress& at) { report("writing", at.rows); };
   VARVE_ASSIGN_OR_RETURN(const ImportSummary summary,
                          ImportCatalog(rows, work->target(), import_options));
-  return CloneSummary{.rows = summary.load.rows, .last_snapshot = summary.load.last_snapshot};
+  return CloneSummary{.rows = summary.load.rows,
+                      .last_snapshot = summary.load.last_snapshot,
+                      .tables_without_compaction = std::move(exported.tables_without_compaction)};
 }
 
 }  // namespace varve

@@ -11,6 +11,8 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "catalog/read_view.h"
@@ -27,6 +29,7 @@ struct CloneOptions {
 struct CloneSummary {
   uint64_t rows = 0;
   uint64_t last_snapshot = 0;
+  std::vector<std::pair<std::string, std::string>> tables_without_compaction;  // as in an export
 };
 
 // Makes it at `path`, where nothing may be. Beside it there is room for the rows as text while it

@@ -15,6 +15,7 @@
 #include "base/strings.h"
 #include "base/text.h"
 #include "catalog/duplicate_key.h"
+#include "catalog/lake_version.h"
 #include "catalog/retained.h"
 #include "catalog/upkeep/deletion_queue.h"
 #include "interchange/checkpoint_forecast.h"
@@ -130,6 +131,22 @@ struct Corrections {
   ExportTableOptions table_options;
 };
 
+// For a clone. DuckDB 1.5 ends with an internal error if a partition has files of both lakes.
+absl::Status SuspendPartitionedTables(const ReadView& view, ExportTableOptions* options) {
+  std::set<int64_t> tables;
+  VARVE_RETURN_IF_ERROR(
+      ForEachRow(view, kDataFile, {"table_id", "partition_id"}, {}, [&](const RowReader& file) {
+        if (!file.IsNull(1)) tables.insert(file.Int(0));
+      }));
+  for (const int64_t table : tables) {
+    options->SuspendCompaction(
+        table,
+        "DuckDB 1.5 cannot compact a partition that has files of both lakes; "
+        "switch it on if only Varve or DuckDB 2.0 compacts the clone");
+  }
+  return absl::OkStatus();
+}
+
 // Also names, in `summary`, what the user has to know of them.
 absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOptions& options,
                                             const ExportVersion& version,
@@ -170,6 +187,9 @@ absl::StatusOr<Corrections> PlanCorrections(const ReadView& view, const ExportOp
         table.id,
         "its compaction would lose values of a column; before you switch it on, write its rows "
         "again by an UPDATE that sets a column to itself (hidden-column)");
+  }
+  if (!options.clone_data_path.empty() && IsOpenToDuckDb15(version.text())) {
+    VARVE_RETURN_IF_ERROR(SuspendPartitionedTables(view, &plan.table_options));
   }
   for (const auto& [table, reason] : plan.table_options.suspensions()) {
     VARVE_ASSIGN_OR_RETURN(std::string name, LastNameOfTable(view, table));

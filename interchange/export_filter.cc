@@ -128,12 +128,12 @@ absl::Status ExportFilter::ReadFiles() {
         note_last(row, last);
         return absl::OkStatus();
       }));
-  return merged.empty() ? absl::OkStatus()
-                        : absl::FailedPreconditionError(StrCat(
-                              "the state at snapshot ", snapshot_, " cannot be exported: file ",
-                              merged, " was rewritten since and holds rows of snapshots up to ",
-                              newest, ", which would come up in it; export --at=", newest,
-                              " or a later one, or with ", "--history"));
+  return merged.empty()
+             ? absl::OkStatus()
+             : absl::FailedPreconditionError(StrCat(
+                   "the state at snapshot ", snapshot_, " cannot be exported: file ", merged,
+                   " was rewritten since and holds rows of snapshots up to ", newest,
+                   ", which would come up in it; export the latest snapshot, or with --history"));
 }
 
 absl::Status ExportFilter::ReadInlinedRows() {

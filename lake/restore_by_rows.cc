@@ -236,15 +236,14 @@ absl::StatusOr<std::optional<RestoredContents>> RestoreByRows(Transaction::State
   }
   const absl::Status obstacle =
       rows.ok() ? absl::FailedPreconditionError(rows->conflict) : rows.status();
-  if (is_of_tag || !IsLastingObstacle(obstacle)) {
-    return Within(StrCat(ObjectText(table), " cannot be restored to snapshot ", past.snapshot),
-                  obstacle);
-  }
-  state->inexact_restores.push_back(StrCat(ObjectText(table),
-                                           " gets its old files back, so table_changes "
-                                           "may refuse this snapshot: ",
-                                           MessageOf(obstacle)));
-  return std::nullopt;
+  const bool has_other_way = !is_of_tag && IsLastingObstacle(obstacle);
+  return Within(
+      StrCat(ObjectText(table), " cannot be restored to snapshot ", past.snapshot),
+      absl::Status(obstacle.code(),
+                   StrCat(MessageOf(obstacle),
+                          has_other_way ? "; --metadata-only gives it its old files back, "
+                                          "but table_changes may then refuse the snapshot"
+                                        : "")));
 }
 
 }  // namespace varve

@@ -24,7 +24,7 @@ absl::StatusOr<int64_t> MakeSchema(Transaction::State* state, const std::optiona
       return absl::FailedPreconditionError(
           StrCat(ObjectText(action),
                  " cannot be created: this catalog is of an older DuckLake, which has ",
-                 "no schemas in schemas; `varve migrate` makes it one of 1.1"));
+                 "no schemas in schemas; `varve migrate --to=1.1` makes it one of 1.1"));
     }
   }
   VARVE_RETURN_IF_ERROR(ExpectFree(*state, NameSpace::kSchema, action));

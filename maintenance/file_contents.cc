@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/retained.h"
+#include "lake/files/storage_access.h"
 #include "lake/statistics/column_history.h"
 #include "lake/statistics/live_nulls.h"
 #include "lake/verify/rules.h"
@@ -292,7 +293,7 @@ absl::StatusOr<std::vector<FileColumn>> FindUnstatedNans(const Catalog& catalog,
   const ReadView view = catalog.Current();
   VARVE_ASSIGN_OR_RETURN(const FilesByTable files, FilesThatRuleOutNans(view, !reads_all));
   if (files.empty()) return std::vector<FileColumn>();
-  if (worker_program.empty()) return absl::FailedPreconditionError("this caller may not read them");
+  if (worker_program.empty()) return RefuseWithoutStorage("read them");
   VARVE_ASSIGN_OR_RETURN(TableDirectories directories, LoadDirectories(catalog, view));
   ContentsCheck check(&view, std::move(directories), worker_program, [](const Finding&) {});
   VARVE_RETURN_IF_ERROR(check.Run(progress, &files));

@@ -64,7 +64,7 @@ absl::Status StorageIsTooSlow() {
   return absl::AbortedError("reading the owner record has taken too long");
 }
 
-void LeaveInherited(const FileOwnership& ownership, std::vector<QueuedFile>* due) {
+void LeaveHeld(const FileOwnership& ownership, std::vector<QueuedFile>* due) {
   if (!ownership.holder.has_value()) return;
   absl::flat_hash_set<std::string> held;
   for (const QueuedFile& file : *due) {
@@ -97,7 +97,7 @@ absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due, absl
   if (due.empty()) return false;
   VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> folder, OpenLakeFolder(view));
   VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnership(*catalog, view));
-  LeaveInherited(ownership, &due);
+  LeaveHeld(ownership, &due);
   if (due.empty()) return false;  // without a commit
 
   auto& clean_ups = catalog->listener<CleanUps>();
@@ -110,7 +110,7 @@ absl::StatusOr<bool> DeleteSomeFiles(Catalog* catalog, const IsDue& is_due, absl
     return true;
   }
   VARVE_ASSIGN_OR_RETURN(const DeletionRight right, AskToDelete(catalog));
-  LeaveInherited(right.ownership, &due);
+  LeaveHeld(right.ownership, &due);
   if (SteadyNow() >= right.until) return StorageIsTooSlow();
   const RelationRef relation = rows.directory()->FindById(kFilesScheduledForDeletion);
   absl::Status failure;

@@ -17,6 +17,7 @@
 #include "catalog/retained_cache.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/orphan_searches.h"
+#include "lake/files/storage_access.h"
 #include "lake/table_statistics.h"
 #include "maintenance/column_changes.h"
 #include "maintenance/sort_order.h"
@@ -62,7 +63,7 @@ absl::Status FoldJob::Write(const std::string& worker_program, const IsCancelled
   slot_ = AcquireFoldSlot(is_cancelled);
   if (slot_ == nullptr) return absl::CancelledError("the fold was canceled");
   VARVE_ASSIGN_OR_RETURN(directories_, LoadDirectories(catalog_, view_));
-  VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view_));
+  VARVE_ASSIGN_OR_RETURN(folder_, OpenFolderForRows(catalog_, view_));
   VARVE_ASSIGN_OR_RETURN(scratch_,
                          JobFolder::CreateInScratch(MainOf(catalog_).path(), directories_));
   VARVE_ASSIGN_OR_RETURN(columns_, ReadColumnHistories(CommitView(view_.state()),

@@ -10,6 +10,7 @@
 #include "catalog/changes_made.h"
 #include "catalog/commit_view.h"
 #include "lake/codec/inlined_value.h"
+#include "lake/statistics/misread_values.h"
 #include "maintenance/column_trees.h"
 
 namespace varve {
@@ -49,6 +50,14 @@ absl::StatusOr<std::vector<size_t>> StoredColumnsOf(const RelationSchema& relati
     positions.push_back(*position);
   }
   return positions;
+}
+
+// Once such a value is in a file, nothing tells what was meant.
+absl::Status CheckNeedsNoHealing(MisreadValueFinder* finder, const VisitedRow& row) {
+  VARVE_ASSIGN_OR_RETURN(const std::vector<MisreadValue> values, finder->In(row));
+  if (values.empty() || !values[0].correction().has_value()) return absl::OkStatus();
+  return absl::FailedPreconditionError(StrCat("DuckDB misreads an inlined value, because ",
+                                              values[0].cause, "; run 'varve heal' first"));
 }
 
 absl::Status ReadInlinedInput(const ReadView& view, const FoldPlan& plan, proto::FoldInput* input,
@@ -193,9 +202,13 @@ absl::StatusOr<bool> DescribeInlinedRows(const ReadView& view, const InlinedRows
   size_t bytes = 0;
   std::vector<ColumnTree> columns;
   for (const proto::FoldColumn& column : input->columns()) columns.push_back(TreeOf(column));
+  const CommitView lake(view.state());
+  MisreadValueFinder misread_values(&lake);
   absl::Status status;
   const auto add = [&](const VisitedRow& row) {
     if (!is_chosen(row)) return false;
+    status = CheckNeedsNoHealing(&misread_values, row);
+    if (!status.ok()) return true;
     versions->push_back({std::string(row.version().handle), row.begin(), row.end()});
     proto::FoldInlinedRow& sent = *input->add_inlined_rows();
     sent.set_row_id(row.Key(0));
@@ -213,8 +226,7 @@ absl::StatusOr<bool> DescribeInlinedRows(const ReadView& view, const InlinedRows
     bytes += sent.SpaceUsedLong();
     return bytes >= kMostInlinedBytes || versions->size() >= kMostInlinedRows;
   };
-  VARVE_ASSIGN_OR_RETURN(const bool is_full, CommitView(view.state())
-                                                 .AnyRow(CommitView::Side::kBefore, relation.id, {},
+  VARVE_ASSIGN_OR_RETURN(const bool is_full, lake.AnyRow(CommitView::Side::kBefore, relation.id, {},
                                                          VersionSet::kBoth, add));
   VARVE_RETURN_IF_ERROR(status);
   input->set_rows(input->inlined_rows_size());

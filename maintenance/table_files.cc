@@ -159,6 +159,9 @@ absl::Status ReadPartitionValues(const CommitView& lake, int64_t table, const Id
   const auto add = [&](const VisitedRow& row) {
     const auto file = files->find(row.Key(2));
     if (file == files->end()) return absl::OkStatus();
+    if (file->second.partition.values.contains(row.Key(1))) {
+      file->second.obstacle_of_data = "added files with several values of one partition key";
+    }
     std::optional<std::string>& value = file->second.partition.values[row.Key(1)];
     if (!row.Value("partition_value").is_null()) value = row.Text("partition_value");
     return absl::OkStatus();

@@ -67,11 +67,12 @@ SnapshotId EndOfTable(const ColumnHistories& columns) {
 class ResidueSearch {
  public:
   ResidueSearch(const ReadView* view, const RetainedSnapshots* retained, int64_t table,
-                TableResidue* residue)
+                LeafCounter count_leaves, TableResidue* residue)
       : lake_(view->state()),
         latest_(view->last_snapshot()),
         retained_(*retained),
         table_(table),
+        count_leaves_(count_leaves),
         residue_(*residue),
         changes_(&residue->columns, retained) {}
 
@@ -84,6 +85,9 @@ class ResidueSearch {
     for (const auto& [id, column] : residue_.columns) {
       if (holds_some || column.is_live() || changes_.IsShown(column, rows)) continue;
       VARVE_ASSIGN_OR_RETURN(holds_some, MayHoldColumn(file, column, is_folded));
+    }
+    if (!holds_some && file.mapping.has_value()) {
+      VARVE_ASSIGN_OR_RETURN(holds_some, MayHoldUnmappedColumn(file));
     }
     if (holds_some) residue_.files.push_back(std::move(file));
     return absl::OkStatus();
@@ -121,6 +125,26 @@ class ResidueSearch {
     if (shown.begin < shown.end) residue_.showing_lost_values.Add(shown);
   }
 
+  // A file that was added with ignore_extra_columns holds values that no snapshot has ever shown.
+  absl::StatusOr<bool> MayHoldUnmappedColumn(const TableFile& file) const {
+    std::set<int64_t> leaves;
+    std::set<int64_t> parents;
+    VARVE_RETURN_IF_ERROR(lake_.ForEachRow(kInCatalog, kNameMapping, {*file.mapping},
+                                           VersionSet::kLive, [&](const VisitedRow& row) {
+                                             if (row.Value("is_partition") != Datum::Bool(true))
+                                               leaves.insert(row.Key(1));
+                                             parents.insert(row.Int("parent_column"));
+                                             return absl::OkStatus();
+                                           }));
+    std::erase_if(leaves, [&](int64_t field) { return parents.contains(field); });
+    const auto has_other_leaves = [&](const VisitedRow& row) {
+      // If the footer cannot be read, the fold says why.
+      return count_leaves_(row, file.data.path).value_or(SIZE_MAX) > leaves.size();
+    };
+    return lake_.AnyRow(kInCatalog, kDataFile, {table_, file.data.id}, VersionSet::kBoth,
+                        has_other_leaves);
+  }
+
   absl::StatusOr<bool> MayHoldColumn(const TableFile& file, const ColumnHistory& column,
                                      bool is_folded) const {
     if (IsNestedType(column.type())) return false;  // its fields tell
@@ -138,6 +162,7 @@ class ResidueSearch {
   const SnapshotId latest_;
   const RetainedSnapshots& retained_;
   const int64_t table_;
+  const LeafCounter count_leaves_;
   TableResidue& residue_;
   const ColumnChanges changes_;
 };
@@ -146,11 +171,11 @@ class ResidueSearch {
 
 absl::StatusOr<TableResidue> FindResidue(const ReadView& view, const TableDirectories& directories,
                                          const RetainedSnapshots& retained, int64_t table,
-                                         int64_t first_folded_file) {
+                                         LeafCounter count_leaves, int64_t first_folded_file) {
   TableResidue residue;
   VARVE_ASSIGN_OR_RETURN(residue.columns,
                          ReadColumnHistories(CommitView(view.state()), kInCatalog, table));
-  ResidueSearch search(&view, &retained, table, &residue);
+  ResidueSearch search(&view, &retained, table, count_leaves, &residue);
   search.AddDroppedColumns();
   VARVE_ASSIGN_OR_RETURN(auto files, ReadTableFiles(view, directories, table));
   for (auto& [id, file] : files) {

@@ -7,10 +7,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
+#include "catalog/commit_view.h"
 #include "catalog/read_view.h"
 #include "catalog/upkeep/file_paths.h"
 #include "lake/statistics/column_history.h"
@@ -28,9 +32,14 @@ struct TableResidue {
   RetainedSnapshots showing_lost_values;
 };
 
+// Returns the number of leaf columns in the footer of a data file, given its row and its full path.
+using LeafCounter =
+    absl::FunctionRef<std::optional<size_t>(const VisitedRow& file, const std::string& path)>;
+
 // Folds have written the files from `first_folded_file` on, with nothing that they could drop.
 absl::StatusOr<TableResidue> FindResidue(const ReadView& view, const TableDirectories& directories,
                                          const RetainedSnapshots& retained, int64_t table,
+                                         LeafCounter count_leaves,
                                          int64_t first_folded_file = INT64_MAX);
 
 // A drop does not end a table's inlined rows, so excision keeps them all while a snapshot shows the

@@ -11,6 +11,7 @@
 #include "catalog/commit_view.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/orphan_searches.h"
+#include "lake/files/storage_access.h"
 #include "maintenance/fold_outputs.h"
 #include "maintenance/job_folder.h"
 #include "maintenance/merge_answers.h"
@@ -374,7 +375,7 @@ class WorkerRowMerger : public RowMerger {
 
   absl::Status OpenFolder(const ReadView& view) {
     if (folder_ != nullptr) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(folder_, OpenLakeFolder(view));
+    VARVE_ASSIGN_OR_RETURN(folder_, OpenFolderForRows(catalog_, view));
     return absl::OkStatus();
   }
 

@@ -88,6 +88,22 @@ class AzureStore : public ObjectStore {
   }
 
   absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view prefix) override {
+    return ListEntries(prefix, EntryKind::kBlob);
+  }
+
+  absl::StatusOr<std::vector<std::string>> ListDirectories(std::string_view prefix) override {
+    VARVE_ASSIGN_OR_RETURN(const auto entries, ListEntries(prefix, EntryKind::kDirectory));
+    std::vector<std::string> names;
+    names.reserve(entries.size());
+    for (const auto& [name, size] : entries) names.push_back(name);
+    return names;
+  }
+
+  // A hierarchical namespace lists its directories too.
+  enum class EntryKind : uint8_t { kBlob, kDirectory };
+
+  absl::StatusOr<std::map<std::string, uint64_t>> ListEntries(std::string_view prefix,
+                                                              EntryKind kind) {
     std::map<std::string, uint64_t> names;  // a hierarchical namespace sorts '/' first
     Query query = {{"restype", "container"},
                    {"comp", "list"},
@@ -96,7 +112,7 @@ class AzureStore : public ObjectStore {
     while (true) {
       VARVE_ASSIGN_OR_RETURN(const HttpAnswer answer, Send({}, std::nullopt, query, {}));
       VARVE_RETURN_IF_ERROR(Expect(answer, "listing", prefix));
-      const std::optional<std::string> next = ReadPage(answer.body, query["prefix"], &names);
+      const std::optional<std::string> next = ReadPage(answer.body, query["prefix"], kind, &names);
       if (next == "") break;
       if (!next.has_value() || std::exchange(query["marker"], *next) == *next) {
         return absl::UnavailableError(
@@ -169,6 +185,7 @@ class AzureStore : public ObjectStore {
 
   // Returns the marker of the next page, which is empty after the last; nullopt: it is no page.
   std::optional<std::string> ReadPage(const std::string& xml, std::string_view prefix,
+                                      EntryKind kind,
                                       std::map<std::string, uint64_t>* names) const {
     pugi::xml_document document;
     if (!document.load_buffer(xml.data(), xml.size())) return std::nullopt;
@@ -177,8 +194,8 @@ class AzureStore : public ObjectStore {
     for (const pugi::xml_node blob : page.child("Blobs").children("Blob")) {
       const std::string_view name = blob.child_value("Name");
       if (!name.starts_with(prefix)) return std::nullopt;
-      // A hierarchical namespace lists its directories too.
-      if (std::string_view(blob.child("Properties").child_value("ResourceType")) != "directory") {
+      const std::string_view type = blob.child("Properties").child_value("ResourceType");
+      if ((type == "directory") == (kind == EntryKind::kDirectory)) {
         names->emplace(name.substr(options_.prefix.size()),
                        blob.child("Properties").child("Content-Length").text().as_ullong());
       }

@@ -62,6 +62,9 @@ class BucketBreaker::GuardedBucket : public ObjectStore {
   absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view prefix) override {
     return Send(prefix, [&] { return bucket_->ListSizes(prefix); });
   }
+  absl::StatusOr<std::vector<std::string>> ListDirectories(std::string_view prefix) override {
+    return Send(prefix, [&] { return bucket_->ListDirectories(prefix); });
+  }
   absl::Status Delete(std::string_view name) override {
     return Send(name, [&] { return bucket_->Delete(name); });
   }

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <iterator>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -40,6 +41,15 @@ absl::StatusOr<std::vector<std::string>> NamesBelow(std::string_view root, std::
   return names;
 }
 
+// In a file system, several slashes mean one. DuckDB 2.0 leaves them out of the paths that it
+// stores.
+std::string WithSingleSlashes(std::string_view path) {
+  std::string single;
+  std::ranges::unique_copy(path, std::back_inserter(single),
+                           [](char a, char b) { return a == '/' && b == '/'; });
+  return single;
+}
+
 absl::Status NameIsTaken(std::string_view path) {
   return absl::AlreadyExistsError(StrCat("'", path, "' exists already, and is not replaced"));
 }
@@ -68,9 +78,29 @@ class BucketFolder : public DataFolder {
     return bucket_->Delete(key);
   }
 
-  // A bucket has none.
-  absl::StatusOr<int64_t> RemoveEmptyPartitions(const std::set<std::string>& /*spared*/) override {
-    return 0;
+  absl::StatusOr<int64_t> RemoveEmptyPartitions(const std::set<std::string>& spared) override {
+    const std::string bucket = root_.substr(0, bucket_url_size_ + 1);
+    VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> directories,
+                           bucket_->ListDirectories(root_.substr(bucket.size())));
+    if (directories.empty()) return 0;
+    VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> files, List());
+    std::set<std::string> remaining(files.begin(), files.end());
+    int64_t removed = 0;
+    // In reverse order, a directory comes after all that are in it.
+    for (auto name = directories.rbegin(); name != directories.rend(); ++name) {
+      const std::string folder = StrCat(bucket, *name, "/");
+      const auto inside = remaining.lower_bound(folder);
+      const auto is_above = [&](const std::string& one) { return folder.starts_with(one); };
+      if (name->find('=', name->rfind('/') + 1) == std::string::npos ||
+          (inside != remaining.end() && inside->starts_with(folder)) ||
+          std::ranges::any_of(spared, is_above)) {
+        remaining.insert(folder);
+        continue;
+      }
+      VARVE_RETURN_IF_ERROR(bucket_->Delete(*name));
+      ++removed;
+    }
+    return removed;
   }
 
   absl::Status Download(std::string_view path, const std::string& file) override {
@@ -168,7 +198,8 @@ absl::Status CopyPermissions(const struct stat& model, const OpenFile& file,
                                               "': the server may not give it the ",
                                               group_reads ? "group" : "owner", " of the original"));
   }
-  return ::fchmod(file.get(), model.st_mode & ACCESSPERMS) == 0
+  const mode_t kept = S_ISDIR(model.st_mode) ? ACCESSPERMS | S_ISGID | S_ISVTX : ACCESSPERMS;
+  return ::fchmod(file.get(), model.st_mode & kept) == 0
              ? absl::OkStatus()
              : FileError("set the permissions of", path);
 }
@@ -215,7 +246,7 @@ absl::Status FillAndSync(const OpenFile& file, const OpenFile& folder,
   if (!model.has_value()) {
     if (::fstat(folder.get(), &model.emplace()) != 0)
       return FileError("examine the folder of", path);
-    model->st_mode &= DEFFILEMODE;
+    model->st_mode &= DEFFILEMODE & ~S_IWOTH;
   }
   VARVE_RETURN_IF_ERROR(CopyPermissions(*model, file, path));
   VARVE_RETURN_IF_ERROR(fill(file));
@@ -225,6 +256,23 @@ absl::Status FillAndSync(const OpenFile& file, const OpenFile& folder,
 class LocalFolder : public DataFolder {
  public:
   explicit LocalFolder(std::string root) : root_(std::move(root)) {}
+
+  absl::Status CreateRoot() override {
+    constexpr int kAsFolder = O_PATH | O_DIRECTORY | O_CLOEXEC;  // needs no right to list it
+    OpenFile folder(::open(LocalRoot().starts_with('/') ? "/" : ".", kAsFolder));
+    if (!folder.is_open()) return FileError("create", root_);
+    for (const std::filesystem::path& name : std::filesystem::path(LocalRoot()).relative_path()) {
+      if (name.empty()) continue;
+      if (::faccessat(folder.get(), name.c_str(), F_OK, 0) != 0) {
+        const OpenFile parent(::openat(folder.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+        if (!parent.is_open()) return FileError("create", root_);
+        VARVE_RETURN_IF_ERROR(MakeFolder(parent, name, root_));
+      }
+      folder = OpenFile(::openat(folder.get(), name.c_str(), kAsFolder));
+      if (!folder.is_open()) return FileError("open", root_);
+    }
+    return absl::OkStatus();
+  }
 
   absl::StatusOr<std::string> Read(std::string_view path) override {
     return ReadRange(path, 0, UINT64_MAX);
@@ -395,7 +443,8 @@ class LocalFolder : public DataFolder {
 
   // Goes folder by folder, so that no link can be put in the way after a check.
   absl::StatusOr<Place> Find(std::string_view path, bool makes_folders = false) const {
-    VARVE_ASSIGN_OR_RETURN(std::vector<std::string> names, NamesBelow(root_, path));
+    VARVE_ASSIGN_OR_RETURN(std::vector<std::string> names,
+                           NamesBelow(WithSingleSlashes(root_), WithSingleSlashes(path)));
     OpenFile folder(::open(LocalRoot().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!folder.is_open()) return FileError("open the data path", root_);
     for (size_t i = 0; i + 1 < names.size(); ++i) {

@@ -30,6 +30,10 @@ class DataFolder {
                                                           const BucketOpener& open_bucket);
   virtual ~DataFolder() = default;
 
+  // Creates the data path itself, and the folders above it, where they are missing. Each gets the
+  // permissions of the folder around it. A bucket needs none.
+  virtual absl::Status CreateRoot() { return absl::OkStatus(); }
+
   // All take full paths. NotFound: there is no such file.
   virtual absl::StatusOr<std::string> Read(std::string_view path) = 0;
   // Makes a durable file with the permissions of `model`. AlreadyExists: something is at `path`.

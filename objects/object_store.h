@@ -54,6 +54,11 @@ class ObjectStore {
   virtual absl::StatusOr<std::map<std::string, uint64_t>> ListSizes(std::string_view /*prefix*/) {
     return absl::UnimplementedError("this store does not list sizes");
   }
+  // The names of the directories that begin with `prefix`, where a service keeps them beside its
+  // objects. Delete removes an empty one.
+  virtual absl::StatusOr<std::vector<std::string>> ListDirectories(std::string_view /*prefix*/) {
+    return std::vector<std::string>();
+  }
   // Nothing happens if there is none.
   virtual absl::Status Delete(std::string_view name) = 0;
 

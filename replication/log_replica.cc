@@ -90,12 +90,16 @@ absl::StatusOr<std::string> LogFollowedBy(const std::shared_ptr<RowStore>& row_s
   return stored.has_value() && stored->slot() > 0 ? stored->log() : "";
 }
 
-void WarnOfLeavingLog(const Catalog& catalog) {
-  if (const std::string url = LogFollowedBy(catalog.LatestState()->store).value_or("");
-      !url.empty()) {
-    LogWarning(StrCat(catalog.path(), " is a copy of the lake at ", url,
-                      ": commits here are not replicated, and it can no longer be a follower"));
-  }
+absl::Status CheckFollowsNoLog(const Catalog& catalog) {
+  const std::shared_ptr<RowStore> store = catalog.LatestState()->store;
+  VARVE_ASSIGN_OR_RETURN(const std::string url, LogFollowedBy(store));
+  if (url.empty()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const bool is_restored, IsFreshCopy(store));
+  if (is_restored) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat(catalog.path(), " is a local copy of the replicated lake at ", url,
+             ", and commits here would never reach that log. Serve it with its --store. To make it "
+             "a catalog of its own, which can never rejoin, serve it with --detach"));
 }
 
 absl::StatusOr<uint64_t> SlotReachedBy(const std::shared_ptr<RowStore>& row_store) {

@@ -34,8 +34,9 @@ class CommittedBatch;
 
 // The URL of the log whose entries a catalog has; empty: of none.
 absl::StatusOr<std::string> LogFollowedBy(const std::shared_ptr<RowStore>& row_store);
-// For a catalog that was opened for writing without the store whose log it has followed.
-void WarnOfLeavingLog(const Catalog& catalog);
+// For a catalog that was opened for writing without a store. FailedPrecondition: it has followed a
+// log, which its commits would never reach. A backup that has just been restored passes.
+absl::Status CheckFollowsNoLog(const Catalog& catalog);
 
 // The slot after them.
 absl::StatusOr<uint64_t> SlotReachedBy(const std::shared_ptr<RowStore>& row_store);

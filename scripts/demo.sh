@@ -78,8 +78,8 @@ sql lake "UPDATE orders SET amount = 70 WHERE id = 2"
 orders lake@load 1,kayak,900 2,paddle,80 3,rope,15 4,tent,300
 orders lake 1,kayak,900 2,paddle,70 3,rope,15
 
-tell "5. Merge the branch in one commit. The lake has both changes."
-show merge load
+tell "5. Merge the branch in one commit. Both sides have changed the table, so say that both changes are meant to stay."
+show merge load --strict=false
 orders lake 1,kayak,900 2,paddle,70 3,rope,15 4,tent,300
 
 cat <<EOF

@@ -121,7 +121,9 @@ absl::Duration TimeToNextDoubt(const Catalog& main) {
                    sweeps ? watched.next_sweep - SteadyNow() : absl::InfiniteDuration()});
 }
 
-void AbandonmentWatch::Watch(Catalog* main, const std::function<bool()>& is_cancelled) {
+void AbandonmentWatch::Watch(Catalog* main, bool retracts,
+                             const std::function<bool()>& is_cancelled) {
+  retracts_ = retracts;
   is_cancelled_ = is_cancelled;
   absl::Status status = RunDueChecks(main);
   status.Update(WatchBranches(main));

@@ -20,11 +20,9 @@ namespace varve {
 
 class AbandonmentWatch {
  public:
-  explicit AbandonmentWatch(bool retracts) : retracts_(retracts) {}
-
   // Makes the checks that are due, on main and its branches. Logs what keeps it from that, because
   // a server need not see the files.
-  void Watch(Catalog* main, const std::function<bool()>& is_cancelled);
+  void Watch(Catalog* main, bool retracts, const std::function<bool()>& is_cancelled);
 
  private:
   absl::Status RunDueChecks(Catalog* catalog);
@@ -34,9 +32,10 @@ class AbandonmentWatch {
   FileExists Probe();
   absl::Status Check(Catalog* catalog, const CommitsInDoubt::Check& check);
 
-  const bool retracts_;
   FileProbe files_;
-  std::function<bool()> is_cancelled_;  // of the call of Watch
+  // These are of the call of Watch.
+  bool retracts_ = false;
+  std::function<bool()> is_cancelled_;
 };
 
 // Records what is still in doubt, for the next start.

@@ -434,6 +434,7 @@ absl::StatusOr<std::unique_ptr<sql::Session>> Connection::OpenSession(const Logi
   login_ = request;
   login_.process = process_;
   login_.address = origin_.address;
+  login_.is_local = origin_.is_local;
   login_.peer = origin_.peer;
   const Timeouts& limits = context_.clients->limits().timeouts;
   login_.timeout_limits = {{kStatementTimeout, limits.statement},

@@ -15,11 +15,13 @@ namespace {
 
 // Output is sent in pieces of about this size.
 constexpr size_t kEnoughOutput = size_t{48} << 10;
-// What PostgreSQL keeps its clients informed of (manual, "Asynchronous Operations").
+// What PostgreSQL keeps its clients informed of (manual, "Asynchronous Operations"). Version 18 has
+// added search_path, without which a pooler would pass one client's path on to another.
 constexpr auto kReported = std::to_array<std::string_view>(
     {"application_name", "client_encoding", "DateStyle", "default_transaction_read_only",
-     "in_hot_standby", "integer_datetimes", "IntervalStyle", "is_superuser", "server_encoding",
-     "server_version", "session_authorization", "standard_conforming_strings", "TimeZone"});
+     "in_hot_standby", "integer_datetimes", "IntervalStyle", "is_superuser", "search_path",
+     "server_encoding", "server_version", "session_authorization", "standard_conforming_strings",
+     "TimeZone"});
 // More are dropped, oldest first: a client that never reads must not cost memory.
 constexpr size_t kMaxUndelivered = 10'000;
 

@@ -51,6 +51,11 @@ bool IsHeldByPause(const Job& job, const Catalog& catalog) {
   return job.destroys && catalog.listener<PauseState>().IsPaused(catalog);
 }
 
+bool RunsOn(const Job& job, const JobRunner::LakeCatalog& lake) {
+  return (job.runs_on_followers || lake.catalog->takes_commits()) &&
+         (!job.needs_storage || lake.uses_storage);
+}
+
 }  // namespace
 
 JobRunner::JobRunner(std::vector<Job> jobs, Catalogs catalogs)
@@ -81,10 +86,12 @@ void JobRunner::RunAtStop() {
   const absl::Time deadline = SteadyNow() + kTimeAtStop;
   buckets_.SetDeadline(deadline);
   const auto is_late = [deadline] { return SteadyNow() >= deadline; };
-  for (const auto& [lake, catalog] : catalogs_()) {
+  for (const auto& lake : catalogs_()) {
+    Catalog* const catalog = lake.catalog.get();
     for (const Job& job : jobs_) {
-      if (!job.runs_at_stop || !catalog->takes_commits() || is_late()) continue;
-      const absl::Status status = job.run({.catalog = catalog.get(), .is_cancelled = is_late});
+      if (!job.runs_at_stop || !RunsOn(job, lake) || is_late()) continue;
+      const absl::Status status =
+          job.run({.catalog = catalog, .uses_storage = lake.uses_storage, .is_cancelled = is_late});
       if (!status.ok())
         LogWarning(StrCat(job.name, " of ", catalog->path(), ": ", MessageOf(status)));
     }
@@ -98,26 +105,31 @@ void JobRunner::Wake() {
 void JobRunner::RunLane(Lane lane) {
   const BucketBreaker::Scope breaker(&buckets_);
   // A long job must not keep other lakes from being closed or reopened.
-  std::vector<std::pair<std::string, std::weak_ptr<Catalog>>> lakes;
-  for (auto& [lake, catalog] : catalogs_()) lakes.emplace_back(std::move(lake), catalog);
-  for (const auto& [lake, listed] : lakes) {
-    const std::shared_ptr<Catalog> catalog = listed.lock();
-    if (catalog == nullptr) continue;
-    const LogScope scope(&lake);
-    catalog->listener<JobSchedules>().RunPass(lane, *catalog, [&](JobSchedules::OfLane* schedules) {
-      return RunDueJobs(lane, catalog.get(), schedules);
-    });
+  std::vector<LakeCatalog> lakes = catalogs_();
+  std::vector<std::weak_ptr<Catalog>> listed;
+  listed.reserve(lakes.size());
+  for (LakeCatalog& lake : lakes) listed.emplace_back(std::exchange(lake.catalog, nullptr));
+  for (size_t i = 0; i < lakes.size(); ++i) {
+    LakeCatalog lake = std::move(lakes[i]);
+    lake.catalog = listed[i].lock();
+    if (lake.catalog == nullptr) continue;
+    const LogScope scope(&lake.lake);
+    lake.catalog->listener<JobSchedules>().RunPass(
+        lane, *lake.catalog,
+        [&](JobSchedules::OfLane* schedules) { return RunDueJobs(lane, lake, schedules); });
   }
 }
 
-absl::Time JobRunner::RunDueJobs(Lane lane, Catalog* catalog, JobSchedules::OfLane* schedules) {
+absl::Time JobRunner::RunDueJobs(Lane lane, const LakeCatalog& lake,
+                                 JobSchedules::OfLane* schedules) {
+  Catalog* const catalog = lake.catalog.get();
   absl::Time next = absl::InfiniteFuture();
   for (const Job& job : jobs_) {
-    if (job.lane != lane || !(job.runs_on_followers || catalog->takes_commits())) continue;
+    if (job.lane != lane || !RunsOn(job, lake)) continue;
     const auto [schedule, is_new] = schedules->try_emplace(job.name);
     if (is_new) schedule->second.not_before = SteadyNow() + job.first_delay;
     if (IsHeldByPause(job, *catalog)) continue;
-    RunIfDue(job, catalog, &schedule->second);
+    RunIfDue(job, lake, &schedule->second);
     next =
         std::min(next, schedule->second.NextStart(catalog->LatestState()->csn, /*is_idle=*/true));
   }
@@ -128,7 +140,8 @@ bool JobRunner::IsEnding(const Catalog& catalog) const {
   return is_stopped_ || catalog.listener<JobSchedules>().is_suspended();
 }
 
-void JobRunner::RunIfDue(const Job& job, Catalog* catalog, JobSchedule* schedule) {
+void JobRunner::RunIfDue(const Job& job, const LakeCatalog& lake, JobSchedule* schedule) {
+  Catalog* const catalog = lake.catalog.get();
   const absl::Time start = SteadyNow();
   const Csn csn = catalog->LatestState()->csn;
   if (std::exchange(schedule->period_read_at, csn) != csn) schedule->period = job.period(*catalog);
@@ -138,7 +151,7 @@ void JobRunner::RunIfDue(const Job& job, Catalog* catalog, JobSchedule* schedule
   }
   schedule->last_start = start;
   schedule->started_at = csn;
-  const absl::Status status = Run(job, catalog);
+  const absl::Status status = Run(job, lake);
   schedule->period = job.period(*catalog);
   schedule->idle_period = SteadyNow() - start + job.idle_period(*catalog);
   if (status.ok()) {
@@ -163,12 +176,12 @@ void JobRunner::RunIfDue(const Job& job, Catalog* catalog, JobSchedule* schedule
                                                   .detail = StrCat(job.name, ": ", failure)});
 }
 
-absl::Status JobRunner::Run(const Job& job, Catalog* catalog) const {
+absl::Status JobRunner::Run(const Job& job, const LakeCatalog& lake) const {
+  Catalog* const catalog = lake.catalog.get();
   std::optional<ActorScope> actor;
   if (job.lane == Lane::kFiles) actor.emplace("maintenance");
-  const JobRun run{.catalog = catalog, .is_cancelled = [&] {
-                     return IsEnding(*catalog) ||
-                            !(job.runs_on_followers || catalog->takes_commits()) ||
+  const JobRun run{.catalog = catalog, .uses_storage = lake.uses_storage, .is_cancelled = [&] {
+                     return IsEnding(*catalog) || !RunsOn(job, lake) ||
                             IsHeldByPause(job, *catalog);
                    }};
   return catalog->listener<BackgroundWork>().Run(job.name, [&] {

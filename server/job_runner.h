@@ -27,6 +27,7 @@ namespace varve {
 
 struct JobRun {
   Catalog* catalog = nullptr;
+  bool uses_storage = false;  // the lake is not catalog-only
   std::function<bool()> is_cancelled;
 };
 
@@ -42,6 +43,7 @@ struct Job {
   absl::Duration first_delay;
   absl::Duration longest_back_off = absl::Minutes(10);
   bool destroys = false;
+  bool needs_storage = false;  // it does not run on a catalog-only lake
   bool runs_on_followers = false;
   bool runs_at_stop = false;     // once more, on as many lakes as there is time for
   bool has_own_journal = false;  // it records its failures there itself
@@ -53,6 +55,7 @@ class JobRunner {
   struct LakeCatalog {
     std::string lake;
     std::shared_ptr<Catalog> catalog;
+    bool uses_storage = false;
   };
   using Catalogs = std::function<std::vector<LakeCatalog>()>;
 
@@ -69,10 +72,10 @@ class JobRunner {
   void RunLane(Lane lane);
   void RunAtStop();
   // Returns when the lane has work next if the lake is idle.
-  absl::Time RunDueJobs(Lane lane, Catalog* catalog, JobSchedules::OfLane* schedules);
+  absl::Time RunDueJobs(Lane lane, const LakeCatalog& lake, JobSchedules::OfLane* schedules);
   bool IsEnding(const Catalog& catalog) const;
-  void RunIfDue(const Job& job, Catalog* catalog, JobSchedule* schedule);
-  absl::Status Run(const Job& job, Catalog* catalog) const;
+  void RunIfDue(const Job& job, const LakeCatalog& lake, JobSchedule* schedule);
+  absl::Status Run(const Job& job, const LakeCatalog& lake) const;
 
   const std::vector<Job> jobs_;
   const Catalogs catalogs_;

@@ -23,6 +23,7 @@
 #include "catalog/upkeep/recovery_period.h"
 #include "lake/files/ownership.h"
 #include "lake/lost_ids.h"
+#include "maintenance/client/nan_flags.h"
 #include "maintenance/fold_runner.h"
 #include "maintenance/maintenance.h"
 #include "refs/lifecycle.h"
@@ -196,24 +197,32 @@ absl::StatusOr<bool> MayCommitUnasked(const Catalog& catalog) {
   return !position.has_value() || !catalog.commit_log().url().empty();
 }
 
+// The command import has done this for its own catalogs, but a dump arrives through the server.
+absl::Status CheckImportedFiles(const JobOptions& options, const JobRun& run) {
+  VARVE_ASSIGN_OR_RETURN(const bool may_commit, MayCommitUnasked(*run.catalog));
+  if (!may_commit) return absl::OkStatus();
+  return CorrectImportedNanFlags(run.uses_storage ? options.worker_program : "", run.catalog);
+}
+
 absl::Status RecordProgressOfOwner(const JobRun& run) {
   VARVE_ASSIGN_OR_RETURN(const bool may_commit, MayCommitUnasked(*run.catalog));
   return may_commit ? RecordProgress(run.catalog) : absl::OkStatus();
 }
 
-absl::Status WatchOwnership(const JobOptions& options, Catalog* catalog) {
+absl::Status WatchOwnership(const JobRun& run) {
+  Catalog* const catalog = run.catalog;
   constexpr absl::Duration kLongestBetweenLines = absl::Hours(1);
   auto& surveys = catalog->listener<OwnershipSurveys>();
   const std::shared_ptr<const CatalogState> state = catalog->LatestState();
   if (!CheckHasLake(*state).ok() || !surveys.pace.Begin(*catalog)) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const bool may_commit, MayCommitUnasked(*catalog));
   VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage,
-                         may_commit ? SaveInheritance(catalog) : ReadLineage(*catalog));
-  // The data path may not be there yet. A deletion claims it too, and reports what fails.
-  if (options.maintains && may_commit) ClaimDataPath(catalog).IgnoreError();
+                         may_commit ? SaveLineage(catalog) : ReadLineage(*catalog));
+  // The check below reports a failure.
+  if (run.uses_storage && may_commit) ClaimDataPath(catalog).IgnoreError();
   std::optional<HealthCheck> found;
-  if (options.maintains || lineage.awaits_adoption() || lineage.recorded_csn() > 0) {
-    VARVE_ASSIGN_OR_RETURN(found, admin::CheckOwnership(*catalog));
+  if (run.uses_storage || lineage.awaits_adoption() || lineage.recorded_csn() > 0) {
+    VARVE_ASSIGN_OR_RETURN(found, admin::CheckOwnership(*catalog, run.uses_storage));
   }
   surveys.pace.End();
   const MutexLock lock(&surveys.mutex);
@@ -295,6 +304,12 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
               return store->read_only() ? absl::OkStatus() : MergeSmallFiles(store.get());
             }}},
       {true,
+       {.name = "search for NaNs in imported files",
+        .lane = Lane::kFiles,
+        .period = Every(absl::Seconds(2)),
+        .idle_period = Every(kDaily),
+        .run = [options](const JobRun& run) { return CheckImportedFiles(options, run); }}},
+      {true,
        {.name = "ownership",
         .lane = Lane::kFiles,
         .period = Every(absl::Seconds(2)),
@@ -302,12 +317,13 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
             [](const Catalog& catalog) {
               return catalog.listener<OwnershipSurveys>().pace.IdlePeriod(catalog, kDaily);
             },
-        .run = [options](const JobRun& run) { return WatchOwnership(options, run.catalog); }}},
-      {options.maintains,
+        .run = WatchOwnership}},
+      {true,
        {.name = "recording of the owner's progress",
         .lane = Lane::kFiles,
         .period = Every(absl::Minutes(1)),
         .idle_period = Every(kDaily),
+        .needs_storage = true,
         .runs_at_stop = true,
         .run = RecordProgressOfOwner}},
       {options.maintains || !options.retention.empty(),
@@ -330,6 +346,7 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
             },
         .longest_back_off = kOften,  // a table that fails is set aside, and the others go on
         .destroys = true,
+        .needs_storage = true,
         .has_own_journal = true,
         .run = [options](const JobRun& run) { return FoldLake(options, run); }}},
       {options.maintains,
@@ -346,6 +363,7 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
         .period = by_policy,
         .idle_period = Every(absl::ZeroDuration()),
         .destroys = true,
+        .needs_storage = true,
         .has_own_journal = true,
         .run = maintain([](MaintenanceRequest* request) { request->deletes = true; })}},
       {options.maintains,
@@ -355,6 +373,7 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
         .first_delay = absl::Minutes(10),
         .longest_back_off = kDaily,
         .destroys = true,
+        .needs_storage = true,
         .has_own_journal = true,
         .run = maintain(
             [on_orphans](MaintenanceRequest* request) { request->orphans = on_orphans; })}},
@@ -366,8 +385,8 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
             [](const Catalog& catalog) { return std::min(kHourly, TimeToNextDoubt(catalog)); },
         .runs_on_followers = true,
         .run =
-            [abandonments](const JobRun& run) {
-              abandonments->Watch(run.catalog, run.is_cancelled);
+            [abandonments, retracts = options.retracts_abandoned](const JobRun& run) {
+              abandonments->Watch(run.catalog, retracts && run.uses_storage, run.is_cancelled);
               return absl::OkStatus();
             }}},
   };

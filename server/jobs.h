@@ -21,6 +21,7 @@ struct JobOptions {
   std::string worker_program;  // required with `maintains`
   bool maintains = false;
   bool deletes_orphans = false;
+  bool retracts_abandoned = false;
 };
 
 // Borrows the watch.

@@ -120,7 +120,8 @@ absl::StatusOr<std::unique_ptr<LakeService>> LakeService::Open(const LakeService
   } else {
     VARVE_RETURN_IF_ERROR(PrepareFolderOfLakes(options.lakes));
     VARVE_ASSIGN_OR_RETURN(service->users_, service->OpenDatabase(UsersCatalogOf(options.lakes)));
-    service->source_ = std::make_unique<LocalLakes>(options.lakes, options.catalog_options);
+    service->source_ =
+        std::make_unique<LocalLakes>(options.lakes, options.catalog_options, options.detaches);
   }
   if (service->source_ != nullptr) service->OpenPool();
   service->StartHealthMonitor();
@@ -196,6 +197,10 @@ bool LakeService::is_follower() const {
 
 std::string LakeService::LakeOf(const LoginRequest& request) const {
   return std::string(only_ != nullptr ? kOnlyLake : DatabaseName::Split(request.database).lake);
+}
+
+std::string LakeService::WorkerProgramOf(std::string_view lake) const {
+  return options_.catalog_only_lakes.contains(lake) ? "" : options_.worker_program;
 }
 
 std::vector<HealthCheck> LakeService::FindingsFor(const LoginRequest& request) const {
@@ -292,8 +297,7 @@ LakeService::~LakeService() {
 }
 
 absl::StatusOr<std::shared_ptr<sql::Database>> LakeService::OpenDatabase(const std::string& path) {
-  return sql::Database::Open(path,
-                             {.catalog = options_.catalog_options, .create_if_missing = true});
+  return OpenLocalDatabase(path, options_.catalog_options, options_.detaches);
 }
 
 std::shared_ptr<Catalog> LakeService::UsersCatalog() const {
@@ -363,8 +367,7 @@ absl::StatusOr<admin::Context> LakeService::ContextOf(const LoginRequest& reques
                         .database = name.WithRef(name.ref),
                         .guard = options_.guard,
                         .retention = options_.retention,
-                        .worker_program = options_.worker_program,
-                        .may_write_files = options_.maintains || options_.may_write_files,
+                        .worker_program = WorkerProgramOf(LakeOf(request)),
                         .forbids_new_files = options_.forbids_new_files,
                         .caller_on =
                             [this, request](std::string_view ref) {
@@ -414,6 +417,13 @@ absl::StatusOr<LakeService::Admission> LakeService::AdmitNow(const LoginRequest&
     return Admission{.database = users_, .role = role, .caller = caller};
   }
   const DatabaseName name = DatabaseName::Split(request.database);
+  // A command on the Unix socket has named the catalog by its directory.
+  if (only_ != nullptr && !request.peer.has_value() && name.lake != kOnlyLake &&
+      !options_.database_aliases.contains(name.lake)) {
+    return NoSuchDatabase(std::string(name.lake),
+                          "This server has the database lake, and lake@NAME for its branches and "
+                          "tags. The flag --database-aliases gives it further names.");
+  }
   const bool writes = caller.may_create_schemas() && !is_read_only;
   // With a store, a maintenance database stays, so not everybody may make one.
   const bool may_make = IsMaintenanceDatabase(name.lake)
@@ -469,8 +479,9 @@ absl::StatusOr<std::unique_ptr<sql::Session>> LakeService::OpenSession(const Log
                                  this, request, std::move(admission.caller)),
                              .guard = options_.guard,
                              .timeout_limits = request.timeout_limits,
-                             .worker_program = options_.worker_program,
-                             .may_write_files = options_.maintains || options_.may_write_files});
+                             .worker_program = WorkerProgramOf(LakeOf(request)),
+                             .writes_delete_files = options_.writes_delete_files,
+                             .is_remote = !request.is_local});
 }
 
 bool LakeService::IsSameLake(std::string_view a, std::string_view b) const {
@@ -626,7 +637,9 @@ void LakeService::Attach(Offers offers) {
       for (const sql::LakeRef& lake : database->lakes()) {
         NoteRoleOf(*lake->catalog);
         if (options_.maintains) NoteExpiryByServer(*lake->catalog);
-        catalogs.push_back({.lake = name, .catalog = lake->catalog});
+        catalogs.push_back({.lake = name,
+                            .catalog = lake->catalog,
+                            .uses_storage = !WorkerProgramOf(name).empty()});
       }
     }
     return catalogs;
@@ -634,10 +647,10 @@ void LakeService::Attach(Offers offers) {
   const auto written = [this, all] {
     TakeInOpenLakes();  // one may have got its lake in another schema
     std::vector<std::shared_ptr<Catalog>> catalogs;
-    for (auto& [lake, catalog] : all()) {
-      CloseIdleRefs(*catalog, kRefsStayOpenFor);
+    for (JobRunner::LakeCatalog& lake : all()) {
+      CloseIdleRefs(*lake.catalog, kRefsStayOpenFor);
       // What the writer does to its tiers comes to followers with its commits.
-      if (catalog->takes_commits()) catalogs.push_back(std::move(catalog));
+      if (lake.catalog->takes_commits()) catalogs.push_back(std::move(lake.catalog));
     }
     return catalogs;
   };
@@ -645,7 +658,8 @@ void LakeService::Attach(Offers offers) {
   std::vector<Job> jobs = ServerJobs({.retention = options_.retention,
                                       .worker_program = options_.worker_program,
                                       .maintains = options_.maintains,
-                                      .deletes_orphans = options_.deletes_orphans},
+                                      .deletes_orphans = options_.deletes_orphans,
+                                      .retracts_abandoned = options_.retracts_abandoned},
                                      &abandonments_);
   jobs.insert(jobs.end(), options_.more_jobs.begin(), options_.more_jobs.end());
   jobs_ = std::make_unique<JobRunner>(std::move(jobs), all);

@@ -1,4 +1,4 @@
-// Lakes behind a server: one, under whatever name a client asks for, or every one in a folder under
+// Lakes behind a server: one, under the name "lake" and its aliases, or every one in a folder under
 // its own. LAKE@REF names a branch or tag.
 //
 // Thread-safety: any thread. Ownership: owns the catalogs; a session keeps its own open.
@@ -58,17 +58,21 @@ struct LakeServiceOptions {
   // What a user that was created without a role has; nullopt: nothing.
   std::optional<Role> default_role = Role::kWriter;
   GuardMode guard = GuardMode::kOff;
-  bool may_write_files =
-      false;  // in data paths, for cuts and dated deletes; `maintains` implies it
-  bool forbids_new_files = false;  // merges and restores otherwise add some
-  // The path of varve, for the Parquet work of maintenance. `maintains` requires it.
+  bool writes_delete_files = true;  // as in sql::SessionOptions
+  bool forbids_new_files = false;   // merges, restores and cuts otherwise add some
+  // The path of varve, for Parquet work. Without it, all lakes are catalog-only
+  // (lake/files/storage_access.h). `maintains` requires it.
   std::string worker_program;
+  std::set<std::string, std::less<>> catalog_only_lakes = {};
+  // Further database names of `catalog`.
+  std::set<std::string, std::less<>> database_aliases = {};
+  bool detaches = false;  // without a store, it serves a catalog that has followed a log
   bool maintains = false;
   bool deletes_orphans = false;
   absl::Duration log_retention = kDefaultLogRetention;  // for point-in-time recovery
   // Of `lakes`: after so long without a client, one is closed.
   absl::Duration close_after = absl::Minutes(1);
-  bool creates_on_login = true;
+  bool creates_on_login = false;
   uint64_t memrowset_bytes = uint64_t{256} << 20;  // of all lakes together
   std::vector<Job> more_jobs = {};
 };
@@ -82,7 +86,7 @@ class LakeService : public Service {
   static absl::StatusOr<std::unique_ptr<LakeService>> Open(const LakeServiceOptions& options);
   ~LakeService() override;
 
-  // The lakes there are, by name; of a single one, whatever name it is asked for by, "lake".
+  // The lakes there are, by name; a single one is called "lake".
   std::vector<std::string> Lakes() const;
   // A lake, and what a client may do with it.
   struct Admission {
@@ -94,6 +98,8 @@ class LakeService : public Service {
   absl::StatusOr<Admission> Admit(const LoginRequest& request);
   // Without a ref, and whatever a client of --catalog calls it.
   std::string LakeOf(const LoginRequest& request) const;
+  // The worker for the lake's files; empty if the lake is catalog-only.
+  std::string WorkerProgramOf(std::string_view lake) const;
   // Where users are looked up.
   std::shared_ptr<Catalog> UsersCatalog() const;
   // Who the client is, with the roles that it has now.
@@ -213,7 +219,7 @@ class LakeService : public Service {
   Offers offers_;
   std::unique_ptr<SnapshotNews> news_;
   std::unique_ptr<TierKeeper> tiers_;
-  AbandonmentWatch abandonments_{options_.retracts_abandoned};  // of the jobs
+  AbandonmentWatch abandonments_;  // of the jobs
   std::unique_ptr<JobRunner> jobs_;
   std::unique_ptr<HealthMonitor> monitor_;  // set by Open; last, because it reads the others
 };

@@ -64,8 +64,7 @@ class LakeSource {
 absl::Status NoSuchDatabase(std::string_view name, std::string_view hint = "");
 bool IsNoSuchDatabase(const absl::Status& status);
 inline constexpr std::string_view kHowLakesAreMade =
-    "CREATE DATABASE makes it, and so does the login of a client that may write, unless the server "
-    "has create_on_login off.";
+    "To create it, connect to the database postgres, and run CREATE DATABASE.";
 
 // Of directories that replication and commands make beside a catalog.
 bool IsWorkingName(const std::string& name);

@@ -59,11 +59,10 @@ bool IsBlankDatabase(const sql::Database& database) {
 }  // namespace
 
 absl::Status LakeService::CheckServesFolder(std::string_view statement) const {
-  return only_ == nullptr
-             ? absl::OkStatus()
-             : sql::RefuseFeature(StrCat(statement, " on a server with --catalog"),
-                                  "It has one database, under any name. Serve a folder of them "
-                                  "with --lakes.");
+  return only_ == nullptr ? absl::OkStatus()
+                          : sql::RefuseFeature(StrCat(statement, " on a server with --catalog"),
+                                               "It has one database. Serve a folder of them "
+                                               "with --lakes.");
 }
 
 std::vector<std::string> LakeService::NamedLakes() const {

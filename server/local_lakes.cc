@@ -28,6 +28,19 @@ bool LocalLakes::Contains(const std::string& name) const {
   return !absl::IsNotFound(CheckIsCatalog(StrCat(folder_, "/", name)));
 }
 
+absl::StatusOr<std::shared_ptr<sql::Database>> OpenLocalDatabase(const std::string& path,
+                                                                 const CatalogOptions& options,
+                                                                 bool detaches) {
+  VARVE_ASSIGN_OR_RETURN(
+      std::shared_ptr<sql::Database> database,
+      sql::Database::Open(path, {.catalog = options, .create_if_missing = true}));
+  if (detaches) return database;
+  for (const sql::LakeRef& lake : database->lakes()) {
+    VARVE_RETURN_IF_ERROR(CheckFollowsNoLog(*lake->catalog));
+  }
+  return database;
+}
+
 LakeSource::News LocalLakes::TakeNews() {
   return has_listed_.exchange(true) ? News() : News{.to_visit = FindCatalogsIn(folder_)};
 }
@@ -39,11 +52,7 @@ absl::StatusOr<std::shared_ptr<sql::Database>> LocalLakes::Open(const std::strin
   const bool is_there =
       purpose == Purpose::kVisit ? Contains(name) : std::filesystem::exists(path, error);
   if (!is_there && purpose != Purpose::kCreation) return NoSuchDatabase(name, kHowLakesAreMade);
-  VARVE_ASSIGN_OR_RETURN(
-      std::shared_ptr<sql::Database> database,
-      sql::Database::Open(path, {.catalog = options_, .create_if_missing = true}));
-  for (const sql::LakeRef& lake : database->lakes()) WarnOfLeavingLog(*lake->catalog);
-  return database;
+  return OpenLocalDatabase(path, options_, detaches_);
 }
 
 absl::Status LocalLakes::Remove(const std::string& name) {

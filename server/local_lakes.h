@@ -14,10 +14,16 @@
 
 namespace varve {
 
+// Opens a catalog that has no store, and creates a missing one. Errors: also those of
+// CheckFollowsNoLog, unless it `detaches`.
+absl::StatusOr<std::shared_ptr<sql::Database>> OpenLocalDatabase(const std::string& path,
+                                                                 const CatalogOptions& options,
+                                                                 bool detaches);
+
 class LocalLakes : public LakeSource {
  public:
-  LocalLakes(std::string folder, CatalogOptions options)
-      : folder_(std::move(folder)), options_(std::move(options)) {}
+  LocalLakes(std::string folder, CatalogOptions options, bool detaches)
+      : folder_(std::move(folder)), options_(std::move(options)), detaches_(detaches) {}
 
   // Also folders that have no catalog yet.
   std::vector<std::string> Names() const override;
@@ -31,6 +37,7 @@ class LocalLakes : public LakeSource {
  private:
   const std::string folder_;
   const CatalogOptions options_;
+  const bool detaches_;
   std::atomic<bool> has_listed_ = false;
 };
 

@@ -78,6 +78,13 @@ Login::Step Login::Advance(InputBuffer* in, std::string* out) {
     if (bytes.size() < header) {
       return Step::kNeedsInput;
     }
+    constexpr std::string_view kTlsHandshake = "\x16\x03";
+    if (!has_type && bytes.starts_with(kTlsHandshake)) {
+      gate_->NoteRefusal(request_, "direct TLS is not supported; use sslnegotiation=postgres");
+      // All that such a client understands is TLS's fatal alert handshake_failure.
+      out->append("\x15\x03\x03\x00\x02\x02\x28", 7);
+      return Step::kEnds;
+    }
     if (has_type && bytes[0] != 'p') {
       return Refuse(protocol_state::kProtocolViolation,
                     StrCat("expected SASL response, got message type ",

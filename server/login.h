@@ -42,8 +42,9 @@ struct LoginRequest {
   std::map<std::string, std::string, std::less<>> settings;
   // Whether the client knew the user's password; else none was asked for.
   bool is_proven = false;
-  int32_t process = 0;  // what others know the client by; 0: it has no connection
-  std::string address;  // of its machine, if it has one
+  int32_t process = 0;   // what others know the client by; 0: it has no connection
+  std::string address;   // of its machine, if it has one
+  bool is_local = true;  // that is the server's own machine
   // The client process, if it came through the Unix socket (admin/served_directory.h).
   std::optional<ucred> peer;
   // Set by Service::Identify. A user with another creation time only has the same name.

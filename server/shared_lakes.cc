@@ -13,7 +13,9 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "objects/store_folder.h"
+#include "replication/log_retention.h"
 #include "replication/set_aside.h"
+#include "server/dropped_logs.h"
 #include "server/lake_list.h"
 #include "server/store_move.h"
 #include "store/durable_file.h"
@@ -91,14 +93,21 @@ absl::StatusOr<std::unique_ptr<SharedLakes>> SharedLakes::Open(SharedCatalogOpti
                      [self] { return self->group_.Align(); });
   VARVE_RETURN_IF_ERROR(self->CompleteCopies(moves));
   if (moves) VARVE_RETURN_IF_ERROR(FinishMove(self->store_.get()));
-  self->drops_.Start("removing the logs of dropped lakes", kBetweenAttemptsToFinishDrops, [self] {
-    VARVE_ASSIGN_OR_RETURN(const auto names, self->list_->Read());
-    absl::Status status;
-    for (const std::string& name : names->dropping) {
-      if (self->leads()) status.Update(self->FinishDrop(name));
-    }
-    return status;
-  });
+  self->drops_.Start(
+      "removing the logs of dropped lakes", kBetweenAttemptsToFinishDrops,
+      [self, next_removal = absl::InfinitePast()]() mutable -> absl::Status {
+        VARVE_ASSIGN_OR_RETURN(const auto names, self->list_->Read());
+        absl::Status status;
+        for (const std::string& name : names->dropping) {
+          if (self->leads()) status.Update(self->FinishDrop(name));
+        }
+        if (self->leads() && absl::Now() >= next_removal) {
+          const absl::Duration period = self->options_.log_retention.value_or(kDefaultLogRetention);
+          next_removal = absl::Now() + std::clamp(period, absl::Seconds(5), absl::Hours(1));
+          status.Update(RemoveDroppedLogs(self->store_.get(), absl::Now() - period));
+        }
+        return status;
+      });
   return lakes;
 }
 

@@ -17,6 +17,7 @@
 #include "replication/log_group.h"
 #include "replication/set_aside.h"
 #include "replication/shared_log.h"
+#include "server/dropped_logs.h"
 #include "server/lake_list.h"
 #include "server/lake_removal.h"
 #include "server/replies.h"
@@ -301,6 +302,9 @@ absl::Status SharedLakes::Remove(const std::string& name) {
 
 absl::Status SharedLakes::FinishDrop(const std::string& name) {
   return list_->FinishDrop(name, [&](const proto::DroppedLake& dropped) -> absl::Status {
+    if (options_.log_retention != absl::ZeroDuration()) {
+      VARVE_RETURN_IF_ERROR(KeepDroppedLogs(store_.get(), name, dropped, options_.directory));
+    }
     for (const auto& [below, slot] : dropped.ends()) {
       VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
                              options_.open_store(StrCat(options_.store, "/", name, below)));

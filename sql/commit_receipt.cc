@@ -139,8 +139,8 @@ void CommitReceipt::NoteStatement(std::string_view text) {
   names_inlined_ = !names_snapshots_ && (names_inlined_ || names("ducklake_inlined_data_"));
 }
 
-void CommitReceipt::NoteError(const Database& database) const {
-  if (!names_inlined_) return;
+void CommitReceipt::NoteError(const Database& database, bool lacks_rights) const {
+  if (!names_inlined_ && !lacks_rights) return;
   for (const LakeRef& lake : database.lakes()) {
     lake->catalog->listener<CommitsInDoubt>().NoteFailedFollowUp();
   }
@@ -155,7 +155,7 @@ void CommitReceipt::NoteTerminate() {
 void CommitReceipt::NoteSessionEnd(const Database& database) {
   if (unanswered_.has_value()) unanswered_->Tell(&CommitsInDoubt::NoteDisconnected);
   if (flush_.has_value()) flush_->Tell(&CommitsInDoubt::NoteDisconnected);
-  NoteError(database);
+  NoteError(database, /*lacks_rights=*/false);
 }
 
 std::unique_ptr<Wait> WaitForCommitsInDoubt(SessionState* session) {

@@ -36,7 +36,8 @@ class CommitReceipt {
   void NoteStatement(std::string_view text);
   void NoteParameters() { client_.NoteParameters(); }
   const ClientRecognizer& client() const { return client_; }
-  void NoteError(const Database& database) const;
+  // A client that `lacks_rights` fails at its BEGIN, before it shows what it wants to read.
+  void NoteError(const Database& database, bool lacks_rights) const;
   // The client has said that it closes the connection.
   void NoteTerminate();
   void NoteSessionEnd(const Database& database);

@@ -116,8 +116,10 @@ struct SessionOptions {
   std::shared_ptr<Authority> authority = nullptr;
   GuardMode guard = GuardMode::kOff;
   TimeoutLimits timeout_limits = {};
-  std::string worker_program;   // varve; empty: commits start no worker
-  bool may_write_files = true;  // with a worker, in the data path
+  // The path of varve. If it is empty, the lake is catalog-only (lake/files/storage_access.h).
+  std::string worker_program;
+  bool writes_delete_files = true;  // a commit may replace a client's delete file
+  bool is_remote = false;           // the client is on another machine
 };
 
 class Session {

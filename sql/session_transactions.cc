@@ -110,7 +110,8 @@ void SessionState::Begin(const SessionTransaction::Options& how) {
   with.is_duckdb = receipt.client().is_duckdb();
   with.locks = &*locks;
   with.worker_program = options.worker_program;
-  with.writes_files = options.may_write_files && !options.worker_program.empty();
+  with.writes_delete_files = options.writes_delete_files;
+  with.is_remote = options.is_remote;
   with.retried = lost_bases;
   with.data_path_reads = &data_path_reads;
   transaction = std::make_unique<SessionTransaction>(names.database, with);
@@ -222,7 +223,7 @@ void SessionState::Note(const absl::Status& error) {
     const bool will_retry = has_lost || HasLostRow(*transaction, error);
     lost_bases = will_retry ? transaction->client_bases() : SessionTransaction::ClientBases();
   }
-  receipt.NoteError(*names.database);
+  receipt.NoteError(*names.database, SqlErrorOf(error).state == sqlstate::kInsufficientPrivilege);
 }
 
 void SessionState::Fail(const absl::Status& error) {

@@ -10,6 +10,7 @@
 #include "sql/ddl/definition.h"
 #include "sql/settings/no_effect.h"
 #include "sql/syntax/nodes.h"
+#include "sql/transaction/dump_session.h"
 #include "sql/values/sql_error.h"
 
 namespace varve::sql {
@@ -51,6 +52,10 @@ absl::Status LockTablesOfView(const ViewQuery& view, LockModes mode, IfLocked if
 
 absl::Status LockNamedTable(const PgQuery__RangeVar& name, const SessionNames& names,
                             LockModes mode, IfLocked if_locked) {
+  if (names.is_dump_session() && TextOf(name.relname) == BuiltinRelationById(kSnapshot)->name) {
+    VARVE_ASSIGN_OR_RETURN(const LakeTransactionRef lake, names.FindLake(name));
+    if (lake != nullptr) VARVE_RETURN_IF_ERROR(CheckMayDumpLake(*lake));
+  }
   VARVE_ASSIGN_OR_RETURN(const TableRef found, names.FindWithoutLock(name));
   if (found->view() != nullptr) return LockTablesOfView(*found->view(), mode, if_locked);
   const auto* const table = dynamic_cast<const LakeTable*>(found.get());

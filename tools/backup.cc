@@ -26,10 +26,10 @@
 #include "tools/schema_flag.h"
 #include "tools/served_command.h"
 #include "tools/server_flag.h"
+#include "tools/source_holds.h"
 #include "tools/stdout.h"
 #include "tools/store_copy.h"
 
-DEFINE_string(hold, "", "for how long the lake keeps the files of the backup");
 DEFINE_bool(copy, false, "copy files instead of linking them");
 
 namespace varve {
@@ -91,7 +91,7 @@ class Backup {
     const absl::Status made = IsServed() ? FromServer() : FromCatalog();
     progress_.Clear();
     if (!made.ok()) {
-      for (const Source& source : held_) RunOn(source, "unpin", {{.value = hold_}}).IgnoreError();
+      for (const Source& source : held_) hold_.Release(Choose(source));
       if (of_server_ != kExitOk) return of_server_;  // the server has said why
       return made;
     }
@@ -164,27 +164,24 @@ class Backup {
                                  : absl::AbortedError("the command failed on the server");
   }
 
-  static absl::StatusOr<admin::Report> RunOn(const Source& source, std::string_view operation,
-                                             std::vector<admin::Argument> arguments) {
+  // Points the flags at the source, and returns what an operation on it needs besides.
+  static std::vector<admin::Argument> Choose(const Source& source) {
     FLAGS_catalog = source.place;
-    if (IsServed()) arguments.push_back({std::string(kSchemaFlag.name), source.schema.name});
-    return RunOperationRequest({admin::FindOperation(operation), std::move(arguments)});
+    if (!IsServed()) return {};
+    return {{std::string(kSchemaFlag.name), source.schema.name}};
   }
 
   absl::Status Hold(const Source& source) {
-    VARVE_ASSIGN_OR_RETURN(
-        const admin::Report report,
-        RunOn(source, "pin", {{.value = hold_}, {"lease", FLAGS_hold}, {"files_only", "true"}}));
-    const auto is_repeated =
-        static_cast<std::ptrdiff_t>(!held_.empty() && !report.conclusion.empty());
-    of_holds_.insert(of_holds_.end(), report.conclusion.begin() + is_repeated,
-                     report.conclusion.end());
+    VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, hold_.Place(Choose(source)));
+    const auto is_repeated = static_cast<std::ptrdiff_t>(!held_.empty() && !lines.empty() &&
+                                                         !lines.front().starts_with("warning"));
+    of_holds_.insert(of_holds_.end(), lines.begin() + is_repeated, lines.end());
     held_.push_back(source);
     return absl::OkStatus();
   }
 
   absl::Status Add(const Source& source, const std::string& directory) {
-    if (!FLAGS_hold.empty()) VARVE_RETURN_IF_ERROR(Hold(source));
+    if (!HasSlot()) VARVE_RETURN_IF_ERROR(Hold(source));
     CheckpointOptions options =
         IsServed() ? CheckpointOptions() : OptionsShowing("copying", &progress_);
     options.add_schemas =
@@ -242,8 +239,7 @@ class Backup {
   }
 
   const std::string directory_;
-  const std::string hold_ =
-      StrCat("backup/", absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::Now(), absl::UTCTimeZone()));
+  SourceHold hold_{"backup"};
   Progress progress_;
   bool is_of_one_ = false;
   std::unique_ptr<PostgresConnection> server_;
@@ -288,7 +284,6 @@ absl::StatusOr<ExitCode> CreateBackup(const std::string& directory) {
                              directory, "' puts one into a store"));
   }
   VARVE_RETURN_IF_ERROR(CheckIsNoUrl(directory));
-  if (!FLAGS_hold.empty()) VARVE_RETURN_IF_ERROR(ParseDurationFlag("hold", FLAGS_hold).status());
   return Backup(directory).Run();
 }
 

@@ -12,7 +12,6 @@
 #include "tools/exit_codes.h"
 #include "tools/progress.h"
 
-DECLARE_string(hold);
 DECLARE_bool(copy);
 
 namespace varve {

@@ -25,6 +25,7 @@
 #include "tools/progress.h"
 #include "tools/schema_flag.h"
 #include "tools/server_flag.h"
+#include "tools/source_holds.h"
 #include "tools/store_copy.h"
 #include "tools/tier_output.h"
 
@@ -175,7 +176,7 @@ absl::Status CheckFlags(std::string_view action) {
   if (action != "create" && HasSlot()) {
     return UsageError(StrCat("checkpoint ", action, " takes no --slot or --log-time; create does"));
   }
-  if (!FLAGS_hold.empty() && (action != "create" || HasSlot())) {
+  if (IsHoldRequired() && (action != "create" || HasSlot())) {
     return UsageError("--hold is for 'checkpoint create' of the latest state");
   }
   if (FLAGS_allow_missing_files && action != "restore" && !HasSlot()) {
@@ -212,17 +213,17 @@ Command CheckpointCommand() {
           "'create' takes a consistent online backup at DIR, using hard links where possible.\n"
           "It holds all metadata schemas of the database, except with --slot.\n"
           "With --server, an admin downloads it to DIR on this machine.\n"
-          "The lake's data files are not included; --hold keeps them from being deleted.\n"
+          "The lake's data files are not included; the lake keeps them for the time of --hold.\n"
           "'verify' checks the backup's checksums and invariants, and looks for its data files.\n"
           "'restore' recreates the catalog at --to, rebuilds corrupt or missing columnar files,\n"
-          "and leaves the backup unchanged. It deletes no inherited file until 'varve adopt'.\n"
+          "and leaves the backup unchanged. It deletes no file until 'varve adopt'.\n"
           "The target of 'create' or 'restore' must not exist.",
       .flags = {{"catalog", "PATH", "create: the catalog to back up; default: $VARVE_CATALOG"},
                 {"server", kServerFlag.value,
                  "create: back up this server's lake; credentials: PGUSER, PGPASSWORD"},
                 {"slot", "N", "create: the state at log position N (point-in-time recovery)"},
                 {"log_time", "TIME", "create: the state of the log at TIME"},
-                {"hold", "DURATION", "create: keep the backup's data files for this long: 7d"},
+                kHoldFlag,
                 kAllowMissingFilesFlag,
                 {"to", "PATH", "restore: the target directory or store URL"},
                 {"copy", "", "create, restore: copy files instead of linking them"},

@@ -1,14 +1,15 @@
 // varve clone: makes a second lake of this one.
 
+#include "base/log.h"
+#include "catalog/action.h"
 #include "interchange/clone.h"
+#include "lake/files/storage_access.h"
 #include "tools/file_checks.h"
 
 #include <gflags/gflags.h>
 
 #include <cstdio>
-#include <optional>
 
-#include "base/log.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
@@ -16,38 +17,16 @@
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/new_database.h"
-#include "tools/operation_command.h"
 #include "tools/progress.h"
 #include "tools/schema_flag.h"
+#include "tools/source_holds.h"
 #include "tools/store_copy.h"
 
 namespace varve {
 namespace {
 
-struct ClonedBranch {
-  Ref ref;
-  Csn csn = 0;
-};
-
-// The files that a branch has added are deleted after it, and no tag of main holds them.
-void TagClonedBranch(const ClonedBranch& branch) {
-  const std::string tag = StrCat("clone/", branch.ref.fork, "-", branch.csn);
-  const absl::Status status =
-      RunOperationRequest({admin::FindOperation("tag_create"),
-                           {{.value = tag}, {std::string(admin::kSource.name), branch.ref.name}}})
-          .status();
-  if (status.ok() || absl::IsAlreadyExists(status)) {
-    std::fprintf(stderr, "the tag '%s' holds the files of the clone; drop it with the clone\n",
-                 tag.c_str());
-  } else {
-    LogWarning(StrCat("the clone loses files once ", branch.ref.Label(),
-                      " is gone, unless you run 'varve tag create NAME --from=", branch.ref.name,
-                      "': ", MessageOf(status)));
-  }
-}
-
-// `branch` is set if it was a branch.
-absl::Status Clone(const std::string& path, std::optional<ClonedBranch>* branch) {
+absl::StatusOr<ExitCode> RunClone(const std::vector<std::string>& arguments) {
+  const std::string& path = arguments[0];
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogAtSlot());
   VARVE_RETURN_IF_ERROR(CheckHasLake(*catalog->LatestState()));
   if (const auto state = catalog->LatestState(); HeadSnapshotOf(*state) != state->last_snapshot) {
@@ -62,12 +41,13 @@ absl::Status Clone(const std::string& path, std::optional<ClonedBranch>* branch)
   options.on_progress = [&](std::string_view what, uint64_t rows) {
     progress.Update(what, 0, 0, rows);
   };
+  const ReadView view = catalog->Current();
   absl::StatusOr<CloneSummary> summary;
   const auto clone = [&](const std::string& /*database*/, const std::string& directory) {
-    summary = CloneCatalog(catalog->Current(), directory, options);
+    summary = CloneCatalog(view, directory, options);
     return summary.status();
   };
-  VARVE_RETURN_IF_ERROR(IfFilesAreThere(catalog->Current(), [&] {
+  VARVE_RETURN_IF_ERROR(IfFilesAreThere(view, [&] {
     const absl::Status made = MakeCatalogAt(path, [&](const std::string& directory) {
       return MakeDatabase(directory, SelectedSchema(), clone);
     });
@@ -78,16 +58,12 @@ absl::Status Clone(const std::string& path, std::optional<ClonedBranch>* branch)
                "created a clone of %s at %s: %s rows, up to snapshot %llu; new files go to %s\n",
                CatalogPath()->c_str(), path.c_str(), WithThousands(summary->rows).c_str(),
                static_cast<unsigned long long>(summary->last_snapshot), options.data_path.c_str());
-  if (const auto state = catalog->LatestState(); state->ref != nullptr && !state->ref->is_tag) {
-    *branch = {.ref = *state->ref, .csn = state->csn};
+  for (const auto& [table, reason] : summary->tables_without_compaction) {
+    LogWarning(StrCat("the clone has auto_compact off for table ", ShownName(table), ": ", reason));
   }
-  return PrintOtherSchemas(*catalog, *CatalogPath());
-}
-
-absl::StatusOr<ExitCode> RunClone(const std::vector<std::string>& arguments) {
-  std::optional<ClonedBranch> branch;
-  VARVE_RETURN_IF_ERROR(Clone(arguments[0], &branch));
-  if (branch.has_value()) TagClonedBranch(*branch);
+  CreateDataFolder(options.data_path);
+  VARVE_RETURN_IF_ERROR(PrintOtherSchemas(*catalog, *CatalogPath()));
+  VARVE_RETURN_IF_ERROR(TagOriginOfClone(view));
   return kExitOk;
 }
 
@@ -100,8 +76,8 @@ Command CloneCommand() {
       .summary = "create an independent lake that shares this one's data files",
       .details =
           "The clone has the retained history and its own UUID and data path. It never deletes\n"
-          "this lake's files. Run 'varve tag create' first, or this lake's clean-up can delete\n"
-          "files that the clone needs. A clone of a branch makes its own tag.\n"
+          "this lake's files. This lake gets a tag clone/…, which keeps the files of the\n"
+          "clone's last snapshot; drop the tag when you remove the clone.\n"
           "For a backup, see 'varve checkpoint'.",
       .flags = {kCatalogFlag,
                 kRefFlag,
@@ -109,7 +85,7 @@ Command CloneCommand() {
                 kSlotFlag,
                 kLogTimeFlag,
                 kAllowMissingFilesFlag,
-                kReadOnlyFlag},
+                {"read_only", "", "write nothing to this lake, not even the tag"}},
       .min_arguments = 1,
       .max_arguments = 1,
       .run = RunClone};

@@ -183,7 +183,8 @@ std::vector<HealthCheck> CheckCatalog() {
     checks.push_back(
         {"abandoned commits", Health::kWatch, StrCat("not checked: ", MessageOf(checked)), ""});
   }
-  const absl::StatusOr<std::optional<HealthCheck>> ownership = admin::CheckOwnership(**catalog);
+  const absl::StatusOr<std::optional<HealthCheck>> ownership =
+      admin::CheckOwnership(**catalog, /*uses_storage=*/false);
   if (!ownership.ok()) {
     checks.push_back({std::string(admin::kOwnershipCheck), Health::kWatch,
                       StrCat("not checked: ", MessageOf(ownership.status())), ""});

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/log.h"
 #include "base/spawn.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -23,9 +24,11 @@
 #include "tools/flags.h"
 #include "tools/progress.h"
 #include "tools/schema_flag.h"
+#include "tools/source_holds.h"
 #include "tools/store_copy.h"
 
 DEFINE_string(for, "", "who reads the export");
+DEFINE_bool(without_refs, false, "export although branches and tags stay behind");
 
 namespace varve {
 namespace {
@@ -68,7 +71,27 @@ void WarnOfCorrections(const ExportSummary& summary) {
   }
 }
 
-absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/) {
+// A clone cleans up only in its own data path.
+absl::Status CheckLeavesNoRefs(const ReadView& view) {
+  const size_t refs = view.state()->refs->size();
+  if (refs == 0 || !FLAGS_data_path.empty() || FLAGS_without_refs) return absl::OkStatus();
+  const std::string danger =
+      StrCat("the lake's branches and tags (", refs, ") are not exported, so a clean-up or ",
+             "CHECKPOINT through the export would delete their files");
+  // No client can attach CSV files.
+  if (EqualsIgnoreCase(FLAGS_to.substr(0, 4), "csv:")) {
+    LogWarning(danger);
+    return absl::OkStatus();
+  }
+  return AsRefusal(absl::FailedPreconditionError(
+      StrCat(danger, "; merge or drop them, export a clone with --data-path, or give ",
+             "--without-refs")));
+}
+
+absl::Status CheckExportFlags() {
+  if (!FLAGS_data_path.empty() && IsHoldRequired()) {
+    return UsageError("--hold excludes --data-path: a tag keeps the files of a clone");
+  }
   if (FLAGS_to.empty()) {
     return UsageError(
         "export needs --to=TARGET: csv:DIR, sqlite:FILE, duckdb:FILE or "
@@ -84,9 +107,13 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
   if (!FLAGS_for.empty() && !FLAGS_to.starts_with("csv:")) {
     return UsageError("--for applies only to --to=csv:DIR");
   }
+  return AsRefusal(AsUsageError(PreferNewerDuckDbFor(FLAGS_to)));
+}
+
+absl::Status ExportChosenView() {
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<Catalog> catalog, OpenCatalogForReading());
-  VARVE_RETURN_IF_ERROR(AsRefusal(AsUsageError(PreferNewerDuckDbFor(FLAGS_to))));
   VARVE_ASSIGN_OR_RETURN(const ReadView view, ChosenView(*catalog));
+  VARVE_RETURN_IF_ERROR(CheckLeavesNoRefs(view));
   Progress progress;
   ExportOptions options;
   options.history = FLAGS_history;
@@ -125,14 +152,22 @@ absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/
         stderr);
   }
   WarnOfCorrections(*summary);
-  // A clone cleans up only in its own data path.
-  if (const size_t refs = view.state()->refs->size(); refs > 0 && FLAGS_data_path.empty()) {
-    std::fprintf(stderr,
-                 "warning: the lake's branches and tags (%zu) are not exported; a clean-up or "
-                 "CHECKPOINT through the export would delete their files\n",
-                 refs);
-  }
   VARVE_RETURN_IF_ERROR(PrintOtherSchemas(*catalog, *CatalogPath()));
+  return FLAGS_data_path.empty() ? absl::OkStatus() : TagOriginOfClone(view);
+}
+
+absl::StatusOr<ExitCode> RunExport(const std::vector<std::string>& /*arguments*/) {
+  VARVE_RETURN_IF_ERROR(CheckExportFlags());
+  SourceHold hold("export");
+  std::vector<std::string> held;
+  if (FLAGS_data_path.empty()) {
+    VARVE_ASSIGN_OR_RETURN(held, hold.Place());
+  }
+  if (const absl::Status exported = ExportChosenView(); !exported.ok()) {
+    hold.Release();
+    return exported;
+  }
+  for (const std::string& line : held) std::fputs(StrCat(line, "\n").c_str(), stderr);
   return kExitOk;
 }
 
@@ -158,7 +193,9 @@ Command ExportCommand() {
                 {"data_path", "PATH", "export a clone that writes new files to PATH"},
                 {"ducklake_version", "1.0",
                  "1.0 for DuckDB before 2.0; default: the catalog's version"},
-                kReadOnlyFlag},
+                kHoldFlag,
+                {"without_refs", "", "export although branches and tags stay behind"},
+                {"read_only", "", "write nothing to the catalog, not even the hold"}},
       .run = RunExport};
 }
 

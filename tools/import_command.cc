@@ -14,6 +14,7 @@
 
 #include "absl/strings/ascii.h"
 #include "admin/phrases.h"
+#include "base/spawn.h"
 #include "base/sql_lexer.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -21,6 +22,7 @@
 #include "catalog/catalog_set.h"
 #include "interchange/location.h"
 #include "lake/verify/verify.h"
+#include "maintenance/client/nan_flags.h"
 #include "objects/object_store.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
@@ -112,8 +114,7 @@ absl::Status RestartWithNewerDuckDb(const absl::Status& refusal) {
   return absl::ErrnoToStatus(errno, StrCat("cannot restart with ", kVariable, "=", library));
 }
 
-// CSV files may have been edited, as by a spreadsheet that rewrites dates. Empty: there is no
-// error.
+// Empty: there is no error.
 std::string WarningOfErrorsIn(const std::string& path) {
   std::string first;
   const auto verify = [&]() -> absl::StatusOr<VerifySummary> {
@@ -132,6 +133,14 @@ std::string WarningOfErrorsIn(const std::string& path) {
   return StrCat("warning: the catalog has ", Counted(summary->errors, "error"), ", first ", first,
                 "; 'varve verify' lists all, and 'varve heal' repairs them\n");
 }
+
+#ifdef VARVE_HAS_SQL
+absl::Status SearchFootersForNans(const std::string& path) {
+  VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog,
+                         Catalog::Open(path, {.memory = MemoryMode::kOnDemand}));
+  return CorrectImportedNanFlags(std::string(kThisProgram), catalog.get());
+}
+#endif
 
 absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/) {
   if (FLAGS_from.empty()) {
@@ -162,7 +171,10 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
                                    "SET LOCAL search_path = " + QuoteSqlName(schema));
     }
     defined = CreateDefinitions(database, summary.definitions, &summary.left_behind);
-    if (FLAGS_from.starts_with("csv:") && !FLAGS_heal) warning = WarningOfErrorsIn(path);
+#ifdef VARVE_HAS_SQL
+    VARVE_RETURN_IF_ERROR(SearchFootersForNans(path));
+#endif
+    if (!FLAGS_heal && !FLAGS_keep_anomalies) warning = WarningOfErrorsIn(path);
     return absl::OkStatus();
   };
   const absl::Status made = MakeCatalogAt(
@@ -201,7 +213,7 @@ absl::StatusOr<ExitCode> RunImport(const std::vector<std::string>& /*arguments*/
   if (FLAGS_heal || !summary.source_faults.empty()) {
     VARVE_RETURN_IF_ERROR(PrintHealing(summary));
   }
-  return kExitOk;
+  return warning.empty() ? kExitOk : kExitFindings;
 }
 
 }  // namespace
@@ -217,6 +229,7 @@ Command ImportCommand() {
           "DATABASE).\n"
           "The import is atomic, and data files stay in place. It then builds the columnar\n"
           "files; if that step fails, run 'varve compact'.\n"
+          "The exit code is 1 if the new catalog has errors, as 'varve verify' finds them.\n"
           "Other tables and views are copied where possible; the rest is listed as left behind.",
       .flags = {kCatalogFlag,
                 {"from", "SOURCE", "the catalog to import"},

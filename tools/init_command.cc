@@ -7,6 +7,8 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/bootstrap.h"
+#include "lake/files/storage_access.h"
+#include "relations/ducklake_version.h"
 #include "tools/commands.h"
 #include "tools/flags.h"
 #include "tools/store_copy.h"
@@ -22,11 +24,11 @@ absl::StatusOr<ExitCode> RunInit(const std::vector<std::string>& /*arguments*/) 
   NewCatalogOptions options;
   VARVE_ASSIGN_OR_RETURN(options.data_path, ChosenDataPath(path));
   options.encrypted = FLAGS_encrypted;
-  if (!FLAGS_ducklake_version.empty()) {
-    options.ducklake_version = FLAGS_ducklake_version;
-  }
+  options.ducklake_version =
+      FLAGS_ducklake_version.empty() ? std::string(kCommonDuckLake) : FLAGS_ducklake_version;
   VARVE_RETURN_IF_ERROR(MakeCatalogAt(
       path, [&](const std::string& directory) { return CreateCatalog(directory, options); }));
+  CreateDataFolder(options.data_path);
   std::fprintf(stderr, "created an empty catalog at %s\n", path.c_str());
   std::fputs(options.ducklake_version == "1.0"
                  ? "its lake is DuckLake 1.0, which needs DuckDB 1.5 or later\n"
@@ -45,7 +47,7 @@ Command InitCommand() {
           .flags = {kCatalogFlag,
                     {"data_path", "PATH", "location of the data files; default: CATALOG.files/"},
                     {"encrypted", "", "have clients encrypt the data files"},
-                    {"ducklake_version", "1.0|1.1", "DuckDB before 2.0 needs 1.0; default: 1.1"}},
+                    {"ducklake_version", "1.0|1.1", "DuckDB before 2.0 needs 1.0; default: 1.0"}},
           .run = RunInit};
 }
 

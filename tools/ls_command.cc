@@ -1,6 +1,7 @@
 // varve ls: schemas, tables, views, macros, columns, tags and files by name.
 
-#include "base/log.h"
+#include <algorithm>
+
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/inspect/listing.h"
@@ -50,16 +51,27 @@ absl::Status Schemas(const Listing& to) {
 
 absl::Status Tables(const Listing& to) {
   VARVE_ASSIGN_OR_RETURN(const auto tables, ListTables(to.view, to.name));
-  const auto writer = to.Start(
-      {{"schema"}, {"table"}, Count("columns"), Count("files"), Count("rows"), Size("size")});
+  // The catalog does not say how many rows of a merged file belong to each of its snapshots.
+  const auto is_exact = [](const TableListing& table) {
+    return table.maybe_later_rows == 0 && table.maybe_later_deletes == 0;
+  };
+  std::vector<ResultColumn> columns = {{"schema"},     {"table"},     Count("columns"),
+                                       Count("files"), Count("rows"), Size("size")};
+  if (!std::ranges::all_of(tables, is_exact)) {
+    columns.insert(columns.end(), {Count("rows_at_least"), Count("rows_at_most")});
+  }
+  const auto writer = to.Start(columns);
   for (const TableListing& t : tables) {
-    if (t.maybe_later_rows != 0 || t.maybe_later_deletes != 0) {
-      LogWarning(StrCat("the row count of ", t.schema, ".", t.name,
-                        " is an estimate: its files also hold changes of later snapshots"));
-    }
-    VARVE_RETURN_IF_ERROR(writer->Row(
-        std::vector<Datum>{Text(t.schema), Text(t.name), Datum::Int64(t.columns),
-                           Datum::Int64(t.files), Datum::Int64(t.rows), Datum::Int64(t.bytes)}));
+    std::vector<Datum> row = {Text(t.schema),
+                              Text(t.name),
+                              Datum::Int64(t.columns),
+                              Datum::Int64(t.files),
+                              is_exact(t) ? Datum::Int64(t.rows) : Datum(),
+                              Datum::Int64(t.bytes),
+                              Datum::Int64(std::max<int64_t>(t.rows - t.maybe_later_rows, 0)),
+                              Datum::Int64(t.rows + t.maybe_later_deletes)};
+    row.resize(columns.size());
+    VARVE_RETURN_IF_ERROR(writer->Row(row));
   }
   return writer->Finish();
 }

@@ -103,7 +103,7 @@ absl::StatusOr<admin::Report> RunInThisProcess(const admin::Call& call) {
 #ifdef VARVE_HAS_SQL
              .worker_program = kThisProgram,
 #endif
-             .may_write_files = true});
+             .forbids_new_files = false});
   return Classified(std::move(report));
 }
 

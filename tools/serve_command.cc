@@ -21,7 +21,6 @@
 #include "maintenance/job_folder.h"
 #include "maintenance/worker_limits.h"
 #include "objects/cancel_requests.h"
-#include "replication/log_replica.h"
 #include "server/lake_service.h"
 #include "server/server.h"
 #include "sql/general/general_engine.h"
@@ -139,11 +138,7 @@ absl::StatusOr<bool> Serve(Serving* serving, const Signals& signals) {
   VARVE_RETURN_IF_ERROR(AsUsageError(AsRefusal(started.status())));
   std::unique_ptr<Server> server = *std::move(started);
   serving->server.listen = server->address();  // with the port that the system has chosen
-  if (lakes.store.empty() && lakes.lakes.empty()) {
-    for (const auto& [name, catalog] : service->OpenCatalogs()) {
-      WarnOfLeavingLog(*catalog);
-    }
-  } else if (!lakes.store.empty() && service->shared()->is_standby()) {
+  if (!lakes.store.empty() && service->shared()->is_standby()) {
     LogInfo(StrCat("following ", lakes.store));
   }
   const LakeSite site(service.get(), {.authenticates_metrics = serving->authenticates_metrics,

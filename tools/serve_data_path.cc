@@ -15,6 +15,7 @@
 #include "catalog/bootstrap.h"
 #include "catalog/lake_choice.h"
 #include "lake/files/owner_record.h"
+#include "lake/files/storage_access.h"
 #include "relations/ducklake_version.h"
 #include "server/lake_service.h"
 #include "tools/exit_codes.h"
@@ -88,6 +89,9 @@ absl::Status EnsureLake(const LakeService& service, const std::string& data_path
         "--data-path creates no lake, because this server is a follower; start the writer with "
         "the flag, or attach it with DATA_PATH");
     return absl::OkStatus();
+  }
+  if (!service.WorkerProgramOf(service.Lakes().front()).empty()) {
+    VARVE_RETURN_IF_ERROR(PrepareNewDataPath(data_path, MissingFolder::kCreate));
   }
   VARVE_RETURN_IF_ERROR(CreateLakeIn(
       of_public.get(), {.data_path = data_path, .ducklake_version = std::string(kCommonDuckLake)}));

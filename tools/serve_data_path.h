@@ -22,7 +22,7 @@ absl::StatusOr<std::string> ResolveDataPath(const std::string& typed);
 // Creates a lake in the schema public if the catalog has none in any schema. A follower cannot do
 // that, and logs a warning. Requires: the service has a single catalog and no clients yet, and
 // `data_path` comes from ResolveDataPath. Errors: a usage error if there are lakes and none has
-// this data path, and those of CreateLakeIn.
+// this data path, and those of PrepareNewDataPath and CreateLakeIn.
 absl::Status EnsureLake(const LakeService& service, const std::string& data_path);
 
 }  // namespace varve

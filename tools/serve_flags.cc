@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "base/spawn.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -37,8 +38,11 @@ DEFINE_uint64(columnar_cache_mb, varve::LakeServiceOptions().columnar_cache_byte
               "what is kept on this disk of columnar files in the store");
 DEFINE_string(commit, "shared", "when a commit is acknowledged");
 DEFINE_string(commit_lag, "", "how far the store may be behind");
-DEFINE_bool(retract_abandoned, false, "retract commits whose clients have deleted their files");
-DEFINE_bool(write_delete_files, false, "let merges write delete files into the data path");
+DEFINE_bool(detach, false, "serve the local copy of a replicated lake without its store");
+DEFINE_string(catalog_only, "false", "lakes whose storage the server does not use");
+DEFINE_string(database_aliases, "", "further database names of the catalog");
+DEFINE_bool(retract_abandoned, true, "retract commits whose clients have deleted their files");
+DEFINE_bool(write_delete_files, true, "rewrite the delete files that DuckDB 1.5 misdates");
 DEFINE_bool(forbid_new_files, false, "keep merges and restores from adding files to the data path");
 DEFINE_string(maintain, "false", "fold files, expire snapshots and delete files");
 DEFINE_uint32(workers, varve::WorkerLimits().folds, "folds at a time");
@@ -62,7 +66,7 @@ DEFINE_string(default_role, "writer", "role of users that were created without o
 DEFINE_bool(metrics_auth, false, "require a login for /metrics");
 DEFINE_string(advertise, "", "where other servers and commands are told to find this one");
 DEFINE_string(close_after, "1m", "time without clients after which a lake is closed");
-DEFINE_bool(create_on_login, true, "a login makes a missing lake");
+DEFINE_bool(create_on_login, false, "a login makes a missing lake");
 DEFINE_uint32(lake_memory_mb, 1024, "caches and write buffers of all lakes");
 DEFINE_string(config, "", "TOML file with these flags");
 DEFINE_string(log_format, "text", "how lines are logged");
@@ -155,6 +159,52 @@ std::string AdvertisedAddress(const std::string& listen) {
   return StrCat(name.data(), listen.substr(colon));
 }
 
+std::set<std::string, std::less<>> NamesIn(const std::string& list) {
+  const std::vector<std::string> names = absl::StrSplit(list, ',', absl::SkipEmpty());
+  return {names.begin(), names.end()};
+}
+
+absl::Status CheckLakeNames(std::string_view flag,
+                            const std::set<std::string, std::less<>>& names) {
+  const auto wrong = std::ranges::find_if_not(names, admin::IsLakeName);
+  if (wrong == names.end()) return absl::OkStatus();
+  return UsageError(
+      StrCat("--", flag, ": '", *wrong, "' is no name of letters, digits, '_', '-' and '.'"));
+}
+
+absl::Status ChooseUseOfStorage(LakeServiceOptions* options) {
+  const bool is_catalog_only = FLAGS_catalog_only == "true";
+  if (!is_catalog_only) options->worker_program = kThisProgram;
+  if (!is_catalog_only && FLAGS_catalog_only != "false") {
+    if (options->lakes.empty()) return UsageError("--catalog-only takes names only with --lakes");
+    options->catalog_only_lakes = NamesIn(FLAGS_catalog_only);
+    VARVE_RETURN_IF_ERROR(CheckLakeNames("catalog-only", options->catalog_only_lakes));
+  }
+  options->retracts_abandoned = FLAGS_retract_abandoned;
+  options->forbids_new_files = FLAGS_forbid_new_files;
+  options->writes_delete_files = FLAGS_write_delete_files && !FLAGS_forbid_new_files;
+  options->deletes_orphans = FLAGS_maintain == "orphans";
+  options->maintains = options->deletes_orphans || FLAGS_maintain == "true";
+  if (!options->maintains && FLAGS_maintain != "false") {
+    return UsageError(StrCat("--maintain=", FLAGS_maintain, ": expected no value, or orphans"));
+  }
+  const auto is_asked_for = [](const char* flag) {
+    const gflags::CommandLineFlagInfo info = gflags::GetCommandLineFlagInfoOrDie(flag);
+    return !info.is_default && info.current_value == "true";
+  };
+  const bool writes = options->maintains || is_asked_for("write_delete_files");
+  if (FLAGS_forbid_new_files && writes) {
+    return UsageError("--forbid-new-files excludes --maintain and --write-delete-files");
+  }
+  if (is_catalog_only && (writes || is_asked_for("retract_abandoned") || !FLAGS_iceberg.empty() ||
+                          !FLAGS_iceberg_https.empty())) {
+    return UsageError(
+        "--catalog-only excludes what needs the lakes' files: --maintain, --write-delete-files, "
+        "--retract-abandoned and the Iceberg catalog");
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   LakeServiceOptions options{.lakes = FLAGS_lakes, .trusts_this_machine = FLAGS_trust_this_machine};
   options.default_role = ParseRole(FLAGS_default_role);
@@ -180,18 +230,14 @@ absl::StatusOr<LakeServiceOptions> ChosenLakes() {
   }
   options.store = FLAGS_store;
   options.follows = FLAGS_follow;
-  options.retracts_abandoned = FLAGS_retract_abandoned;
-  options.may_write_files = FLAGS_write_delete_files;
-  options.worker_program = kThisProgram;
-  options.deletes_orphans = FLAGS_maintain == "orphans";
-  options.maintains = options.deletes_orphans || FLAGS_maintain == "true";
-  if (!options.maintains && FLAGS_maintain != "false") {
-    return UsageError(StrCat("--maintain=", FLAGS_maintain, ": expected no value, or orphans"));
+  VARVE_RETURN_IF_ERROR(ChooseUseOfStorage(&options));
+  options.database_aliases = NamesIn(FLAGS_database_aliases);
+  if (!options.database_aliases.empty() && !options.lakes.empty()) {
+    return UsageError("--database-aliases needs --catalog: with --lakes, a name is a lake's own");
   }
-  if (FLAGS_forbid_new_files && (options.maintains || options.may_write_files)) {
-    return UsageError("--forbid-new-files excludes --maintain and --write-delete-files");
-  }
-  options.forbids_new_files = FLAGS_forbid_new_files;
+  VARVE_RETURN_IF_ERROR(CheckLakeNames("database-aliases", options.database_aliases));
+  options.detaches = FLAGS_detach;
+  if (options.detaches && !options.store.empty()) return UsageError("--detach excludes --store");
   options.leaves_log = FLAGS_new_log;
   options.address = FLAGS_advertise.empty() ? AdvertisedAddress(FLAGS_listen) : FLAGS_advertise;
   if (const std::optional<HostAndPort> given = SplitAddress(FLAGS_advertise);
@@ -310,10 +356,13 @@ std::vector<CommandFlag> ServeFlags() {
       {"lakes", "DIR", "serve every lake in this folder, instead of --catalog"},
       {"close_after", "DURATION",
        "with --lakes: close a lake that has had no client for so long; default: 1m"},
-      {"create_on_login", "", "with --lakes: a writer's login makes a missing lake; default: true"},
+      {"create_on_login", "", "with --lakes: let a writer's login create a missing lake"},
+      {"database_aliases", "NAME,…", "with --catalog: its database names besides lake"},
+      {"catalog_only", "", "do not use the lakes' storage; =NAME,…: only for these lakes"},
       {"store", "URL", "replicate the commit log to an s3://, az:// or file: URL"},
       {"follow", "", "start as a follower (read replica)"},
       {"new_log", "", "move a replicated lake to this empty store"},
+      {"detach", "", "serve the local copy of a replicated lake without its store, for good"},
       {"take_over_after", "DURATION",
        "take over when the writer stops, or is overdue by DURATION; default: never"},
       {"keep_log", "DURATION", "how far back point-in-time recovery reaches; default: 7d"},
@@ -322,12 +371,11 @@ std::vector<CommandFlag> ServeFlags() {
       {"commit", "shared|local",
        "synchronous (shared, the default) or asynchronous (local) replication"},
       {"commit_lag", "DURATION", "with --commit=local: maximum replication lag; default: 1m"},
-      {"retract_abandoned", "",
-       "retract commits whose clients lost the answer and deleted their files"},
+      {"retract_abandoned", "", "retract commits whose clients deleted their files; default: true"},
       {"maintain", "", "fold small files, expire snapshots, delete old files; =orphans: those too"},
       {"write_delete_files", "",
-       "write into the data path also to date clients' deletes, and to cut files"},
-      {"forbid_new_files", "", "keep merges and restores from adding files to the data path"},
+       "rewrite the delete files that DuckDB 1.5 misdates; default: true"},
+      {"forbid_new_files", "", "add no Parquet files to the data path, not even in a merge"},
       {"workers", "N", "folds that run at a time; default: 1"},
       {"worker_memory_mb", "N", "memory of each worker process; default: 1024"},
       {"worker_scratch", "DIR", "folder for the workers' files; default: the catalog's"},

@@ -31,7 +31,7 @@ struct LiveSettings {
   LogSettings log;
   absl::Duration slow_statement;
   absl::Duration drain;
-  bool creates_on_login = true;
+  bool creates_on_login = false;
 };
 
 struct ServeSettings {

@@ -188,9 +188,7 @@ absl::StatusOr<std::unique_ptr<Catalog>> OpenCatalogDirectory(const std::string&
   options.memory = MemoryMode::kOnDemand;
   options.columnar_file_system = ColumnarObjects::Of(path);
   VARVE_ASSIGN_OR_RETURN(std::unique_ptr<Catalog> catalog, Catalog::Open(path, options));
-  if (!options.read_only) {
-    WarnOfLeavingLog(*catalog);
-  }
+  if (!options.read_only) VARVE_RETURN_IF_ERROR(CheckFollowsNoLog(*catalog));
   return catalog;
 }
 

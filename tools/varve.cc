@@ -15,6 +15,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "maintenance/worker/worker.h"
+#include "sql/transaction/index_enforcement.h"
 #include "tools/command_line.h"
 #include "tools/display_width.h"
 #include "tools/help.h"
@@ -68,6 +69,9 @@ absl::StatusOr<ExitCode> RunCommand(const std::vector<std::string>& words) {
 }
 
 int Main(const std::vector<std::string>& words) {
+#ifdef VARVE_HAS_SQL
+  sql::EnforceUniqueIndexesInAllCommits();
+#endif
   // Writing to a pipe whose reader has gone is an error to be handled, not a signal to die from.
   std::signal(SIGPIPE, SIG_IGN);
   IsolateVendoredOpenSsl();

@@ -101,8 +101,8 @@ class BranchBench:
     def _connect(self, ref: str) -> contextlib.closing[Connection]:
         return contextlib.closing(Connection(f"{self._server.conninfo}@{ref}"))
 
-    def _call(self, function: str, name: str) -> None:
-        self._main.connection.run(f"SELECT * FROM varve.{function}('{name}')")
+    def _call(self, function: str, name: str, options: str = "") -> None:
+        self._main.connection.run(f"SELECT * FROM varve.{function}('{name}'{options})")
 
     def create(self) -> None:
         rounds = 21
@@ -145,7 +145,7 @@ class BranchBench:
                     (folder / name).touch()  # a merge looks for the branch's files
             Writer(self._main.connection).append_files("main")
 
-        merged, = medians(15, lambda _: self._call("merge", "load"), before=load)
+        merged, = medians(15, lambda _: self._call("merge", "load", ", strict => false"), before=load)
         self._main = Writer(self._main.connection)
         return merged
 

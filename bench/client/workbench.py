@@ -24,7 +24,7 @@ class Workbench:
     def _import(self, name: str, catalog: Path) -> None:
         shutil.rmtree(catalog, ignore_errors=True)
         subprocess.run([self._options.varve, "import", f"--from=postgres:{self._postgres.conninfo(name)}",
-                        f"--catalog={catalog}"], check=True, capture_output=True)
+                        "--keep-anomalies", f"--catalog={catalog}"], check=True, capture_output=True)
 
     def generate(self, name: str, small_tables: int, fill: Filling, *,
                  create: Callable[[DuckDb, int], None] = lakes.create_tables,

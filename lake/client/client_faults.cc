@@ -22,11 +22,13 @@
 #include "lake/client/ended_tags.h"
 #include "lake/client/file_checks.h"
 #include "lake/client/flush_positions.h"
+#include "lake/client/flushed_values.h"
 #include "lake/client/initial_defaults.h"
 #include "lake/client/inlined_schema_version.h"
 #include "lake/client/inlined_structs.h"
 #include "lake/client/nested_values.h"
 #include "lake/client/outliving_deletes.h"
+#include "lake/client/partition_values.h"
 #include "lake/client/raised_schema_version.h"
 #include "lake/client/redundant_deletes.h"
 #include "lake/client/relative_paths.h"
@@ -34,6 +36,7 @@
 #include "lake/client/unread_deletes.h"
 #include "lake/client/used_column_ids.h"
 #include "lake/client/whole_flush.h"
+#include "lake/client/widenings.h"
 #include "lake/guard/guard_mode.h"
 #include "lake/guard/violation.h"
 #include "lake/step_switch.h"
@@ -82,10 +85,6 @@ absl::Status ReconcileChanges(const FaultContext& context) {
                               context.contradiction);
 }
 
-absl::Status CheckInlinedValuesOfClient(const FaultContext& context) {
-  return CheckNestedValues(CommitView(context.rows), context.pending.client);
-}
-
 absl::Status ReportContradiction(const FaultContext& context) {
   return *context.contradiction;
 }
@@ -96,14 +95,21 @@ absl::Status DateDeletes(const FaultContext& context) {
   return files == nullptr ? absl::OkStatus() : files->DateDeletes(kMisdating, context.rows);
 }
 
-absl::Status ReadNanFlags(const FaultContext& context) {
+template <absl::Status (ClientFileChecks::*kCorrect)(RowTransaction*)>
+absl::Status CorrectByFiles(const FaultContext& context) {
   ClientFileChecks* const files = context.pending.files;
-  return files == nullptr ? absl::OkStatus() : files->CorrectNanFlags(context.rows);
+  return files == nullptr ? absl::OkStatus() : (files->*kCorrect)(context.rows);
 }
 
-absl::Status ReadUncountedNulls(const FaultContext& context) {
+template <absl::Status (ClientFileChecks::*kCheck)(const RowTransaction&)>
+absl::Status CheckByFiles(const FaultContext& context) {
   ClientFileChecks* const files = context.pending.files;
-  return files == nullptr ? absl::OkStatus() : files->CheckUncountedNulls(*context.rows);
+  return files == nullptr ? absl::OkStatus() : (files->*kCheck)(*context.rows);
+}
+
+absl::Status RequirePositionsOfFlush(const FaultContext& context) {
+  VARVE_RETURN_IF_ERROR(CheckFlushPositions(CommitView(context.rows)));
+  return CheckByFiles<&ClientFileChecks::CheckFlushedDeletes>(context);
 }
 
 absl::Status RequireReadDeletes(const FaultContext& context) {
@@ -144,6 +150,11 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .phase = FaultPhase::kIntent,
      .triggers = {kSchema, kTable, kDataFile, kDeleteFile},
      .run = OnRows<CorrectRelativePaths>},
+    {.name = "partition-values",
+     .clients = "DuckDB 1.5",
+     .phase = FaultPhase::kIntent,
+     .triggers = {kFilePartitionValue},
+     .run = OnRows<AssignRepeatedPartitionValues>},
     {.name = "ended-tags",
      .clients = "DuckDB 1.5.2",
      .phase = FaultPhase::kIntent,
@@ -162,7 +173,7 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .triggers = {kAnyInlinedTable},
      .run = OnRows<RespellInlinedStructs>},
     {.name = "unreadable-values",
-     .clients = "other clients",
+     .clients = "DuckDB 1.5, other clients",
      .phase = FaultPhase::kHistory,
      .triggers = {kAnyInlinedTable},
      .after = "inlined-structs",
@@ -245,7 +256,13 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .phase = FaultPhase::kDerived,
      .scope = FaultScope::kSentByDuckDb15,
      .triggers = {kFileColumnStats},
-     .run = ReadNanFlags},
+     .run = CorrectByFiles<&ClientFileChecks::CorrectNanFlags>},
+    {.name = "temporary-row-ids",
+     .clients = "DuckDB 1.5 and 2.0",
+     .phase = FaultPhase::kDerived,
+     .triggers = {kDataFile},
+     .after = "row-id-ranges",
+     .run = CorrectByFiles<&ClientFileChecks::RenewRowIds>},
 
     {.name = "outdated-client",
      .clients = "DuckDB 1.5",
@@ -277,13 +294,35 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .phase = FaultPhase::kRefusal,
      .scope = FaultScope::kSentByDuckDb15,
      .triggers = {kDataFile},
-     .run = OnCommit<CheckFlushPositions>},
+     .run = RequirePositionsOfFlush},
+    {.name = kFlushedValuesRule,
+     .clients = "DuckDB 1.5 and 2.0",
+     .phase = FaultPhase::kRefusal,
+     .triggers = {kDataFile},
+     .run = OnCommit<CheckFlushKeepsValues>},
+    {.name = kSortedMergeRule,
+     .clients = "DuckDB 1.5",
+     .phase = FaultPhase::kRefusal,
+     .scope = FaultScope::kSentByDuckDb15,
+     .triggers = {kDataFile},
+     .run = OnCommit<CheckSortedMergeKeepsRowIds>},
+    {.name = kLostDefaultRule,
+     .clients = "DuckDB 1.5",
+     .phase = FaultPhase::kRefusal,
+     .scope = FaultScope::kSentByDuckDb15,
+     .triggers = {kColumn},
+     .run = OnCommit<CheckWideningKeepsDefaults>},
+    {.name = kWidenedFloatRule,
+     .clients = "DuckDB 1.5 and 2.0",
+     .phase = FaultPhase::kRefusal,
+     .triggers = {kColumn},
+     .run = OnCommit<CheckWideningKeepsFloats>},
     {.name = "nested-value-unreadable",
-     .clients = "DuckDB 1.5, other clients",
+     .clients = "DuckDB 1.5 and 2.0, other clients",
      .phase = FaultPhase::kRefusal,
      .triggers = {kAnyInlinedTable},
      .after = "unreadable-values",
-     .run = CheckInlinedValuesOfClient},
+     .run = OnCommit<CheckNestedValues>},
     {.name = "hidden-column",
      .clients = "DuckDB 1.5 and 2.0",
      .phase = FaultPhase::kRefusal,
@@ -293,7 +332,7 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .clients = "DuckDB 1.5",
      .phase = FaultPhase::kRefusal,
      .triggers = {kColumn},
-     .run = ReadUncountedNulls},
+     .run = CheckByFiles<&ClientFileChecks::CheckUncountedNulls>},
 });
 
 constexpr bool FollowsItsPredecessor(const ClientFault& fault) {

@@ -27,8 +27,12 @@ class ClientFileChecks {
 
   // Replaces the new delete files that would be misdated in this way.
   virtual absl::Status DateDeletes(Misdating misdating, RowTransaction* rows) = 0;
+  // Replaces the new data files whose rows have temporary ids.
+  virtual absl::Status RenewRowIds(RowTransaction* rows) = 0;
   // Corrects the statistics of the new files that falsely claim to have no NaNs.
   virtual absl::Status CorrectNanFlags(RowTransaction* rows) = 0;
+  // Returns a violation if the delete files of a flush name other rows than those that had ended.
+  virtual absl::Status CheckFlushedDeletes(const RowTransaction& rows) = 0;
   // Returns a violation if a new NOT NULL meets a NULL that no statistic counts.
   virtual absl::Status CheckUncountedNulls(const RowTransaction& rows) = 0;
 };

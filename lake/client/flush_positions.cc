@@ -19,7 +19,6 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "lake/bucket_hash.h"
-#include "lake/client/flush_time_zones.h"
 #include "lake/codec/inlined_value.h"
 #include "lake/guard/violation.h"
 #include "lake/inlined_shape.h"
@@ -162,8 +161,6 @@ class FlushedRows {
       VARVE_RETURN_IF_ERROR(
           commit_.ForEachRow(kAfter, kPartitionColumn, {partitioning}, VersionSet::kLive,
                              [&](const VisitedRow& key) { return CheckPartitionKey(key); }));
-      if (elsewhere_.has_value()) continue;
-      VARVE_RETURN_IF_ERROR(CheckFlushTimeZones(commit_, *relation_, columns_, partitioning));
     }
     // The transaction may have changed the order before or after its flush.
     for (const CommitView::Side side : {kBefore, kAfter}) {
@@ -343,7 +340,8 @@ class FlushedRows {
                          StrCat("the flush of table ", table_,
                                 " would delete the wrong rows, because DuckDB ", what_duckdb_does),
                          "let 'varve maintenance apply' write the table's inlined rows to files, "
-                         "on a branch after its merge");
+                         "on a branch after its merge; or flush them with DuckDB 2.0, or set the "
+                         "table's option auto_compact to false");
   }
 
   const CommitView& commit_;

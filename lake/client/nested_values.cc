@@ -4,6 +4,7 @@
 
 #include "base/status.h"
 #include "base/strings.h"
+#include "catalog/lake_version.h"
 #include "lake/guard/violation.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/statistics/misread_values.h"
@@ -12,17 +13,24 @@
 
 namespace varve {
 
-absl::Status CheckNestedValues(const CommitView& commit, ClientKind client) {
+absl::Status CheckNestedValues(const CommitView& commit) {
   if (!commit.adds_one_snapshot()) return absl::OkStatus();
   for (const RelationRef& relation : commit.ChangedRelations()) {
     if (!IsInlinedRowsRelation(*relation)) continue;
-    MisreadValueFinder finder(&commit, {.is_read_by_duckdb_1 = client == ClientKind::kDuckDb15});
+    // The lake's version is read only once there is a finding.
+    MisreadValueFinder finder(&commit, {.is_read_by_duckdb_1 = true});
     VARVE_RETURN_IF_ERROR(
         commit.ForEachWritten(relation->id, [&](const VisitedRow& row) -> absl::Status {
           if (row.begin() != commit.last_snapshot(CommitView::Side::kAfter))
             return absl::OkStatus();
-          VARVE_ASSIGN_OR_RETURN(const std::vector<MisreadValue> values, finder.In(row));
+          VARVE_ASSIGN_OR_RETURN(std::vector<MisreadValue> values, finder.In(row));
           if (values.empty()) return absl::OkStatus();
+          VARVE_ASSIGN_OR_RETURN(const std::string version,
+                                 LakeVersion(commit.transaction().base()));
+          if (!IsOpenToDuckDb15(version)) {
+            VARVE_ASSIGN_OR_RETURN(values, MisreadValueFinder(&commit).In(row));
+            if (values.empty()) return absl::OkStatus();
+          }
           return InvalidCommit(
               InfoOf(values[0].is_nested ? Rule::kNestedValueUnreadable
                                          : Rule::kInlinedValueUnreadable)

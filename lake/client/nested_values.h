@@ -5,12 +5,11 @@
 
 #include "absl/status/status.h"
 #include "catalog/commit_view.h"
-#include "lake/client/client_kind.h"
 
 namespace varve {
 
 // A violation (violation.h) if the commit's one snapshot inlines a value that DuckDB misreads.
-// A value that only DuckDB 1.5 misreads is refused only if that is the client.
-absl::Status CheckNestedValues(const CommitView& commit, ClientKind client);
+// A value that only DuckDB 1.5 misreads is refused only in a lake that it can attach.
+absl::Status CheckNestedValues(const CommitView& commit);
 
 }  // namespace varve

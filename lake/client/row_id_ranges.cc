@@ -5,14 +5,17 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/status.h"
+#include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "catalog/row_changes.h"
 #include "catalog/snapshot_counters.h"
+#include "lake/guard/violation.h"
 #include "lake/protect/erased_rows.h"
 #include "lake/statistics/statistics_owner.h"
 #include "lake/table_statistics.h"
@@ -36,6 +39,13 @@ RowIdRange RunOf(std::vector<int64_t> ids) {
   const auto is_step = [](int64_t a, int64_t b) { return SaturatingSum(a, 1) != b; };
   if (std::ranges::adjacent_find(ids, is_step) != ids.end()) return {};
   return {.start = ids.front(), .rows = std::ssize(ids)};
+}
+
+absl::StatusOr<bool> HasSortOrder(const CommitView& commit, std::optional<int64_t> table) {
+  return commit.AnyRow(CommitView::Side::kAfter, kSortInfo, {}, VersionSet::kLive,
+                       [&](const VisitedRow& order) {
+                         return !table.has_value() || order.Int("table_id") == table;
+                       });
 }
 
 struct AddedFile {
@@ -71,10 +81,11 @@ class RowIdSeparator {
                                                 : ReadInlinedRows(relation->id, &table));
     }
     for (auto& [id, table] : tables_) {
-      if (table.deletes_older_rows && !table.inserted.empty()) {
+      VARVE_ASSIGN_OR_RETURN(const bool is_sorted, HasSortOrder(commit_, id));
+      if ((table.deletes_older_rows || is_sorted) && !table.inserted.empty()) {
         VARVE_RETURN_IF_ERROR(LeaveGaps(id, &table));
       }
-      VARVE_RETURN_IF_ERROR(ClearFalseStarts(id, &table));
+      VARVE_RETURN_IF_ERROR(ClearFalseStarts(is_sorted, &table));
     }
     return absl::OkStatus();
   }
@@ -164,13 +175,9 @@ class RowIdSeparator {
     return ReserveRowIds(id, next, &rows_);
   }
 
-  absl::Status ClearFalseStarts(int64_t id, TableRowIds* table) {
+  absl::Status ClearFalseStarts(bool is_sorted, TableRowIds* table) {
     // A merged file also begins in the past, and holds no ids if it has a row_id_start.
     if (table->flushed_runs.empty() || table->erased_files > 0) return absl::OkStatus();
-    VARVE_ASSIGN_OR_RETURN(
-        const bool is_sorted,
-        commit_.AnyRow(Side::kAfter, kSortInfo, {}, VersionSet::kLive,
-                       [&](const VisitedRow& order) { return order.Int("table_id") == id; }));
     for (AddedFile& file : table->flushed) {
       const bool is_true = file.ids.rows == 1 ||
                            (!is_sorted && std::ranges::count(table->flushed_runs, file.ids) > 0);
@@ -198,13 +205,43 @@ bool MayDeleteOrFlush(const RowChanges& changes) {
 
 absl::Status SeparateRowIdRanges(RowTransaction* rows) {
   const RowChanges& changes = rows->row_changes();
-  if (!MayDeleteOrFlush(changes) || rows->last_snapshot() <= rows->base().last_snapshot() ||
-      !KeepsItsLake(*rows)) {
+  if (rows->last_snapshot() <= rows->base().last_snapshot() || !KeepsItsLake(*rows)) {
     return absl::OkStatus();
+  }
+  if (!MayDeleteOrFlush(changes)) {
+    VARVE_ASSIGN_OR_RETURN(const bool has_sorted_table,
+                           HasSortOrder(CommitView(rows), std::nullopt));
+    if (!has_sorted_table) return absl::OkStatus();
   }
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters counters,
                          ReadCounters(rows->base().state(), rows->base().last_snapshot()));
   return RowIdSeparator(rows, counters.next_file_id).Run();
+}
+
+absl::Status CheckSortedMergeKeepsRowIds(const CommitView& commit) {
+  if (!commit.adds_one_snapshot()) return absl::OkStatus();
+  std::map<int64_t, int64_t> erased_files;  // by table
+  std::set<int64_t> without_ids;            // the tables whose merged file holds no row ids
+  const auto note = [&](const VisitedRow* before, const VisitedRow* after) {
+    if (after == nullptr) {
+      ++erased_files[before->Key(0)];
+    } else if (before == nullptr && !after->Value("row_id_start").is_null() &&
+               after->begin() <= commit.last_snapshot(CommitView::Side::kBefore)) {
+      without_ids.insert(after->Key(0));
+    }
+    return absl::OkStatus();
+  };
+  VARVE_RETURN_IF_ERROR(commit.ForEachChange(kDataFile, note));
+  for (const int64_t table : without_ids) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_sorted, HasSortOrder(commit, table));
+    if (!is_sorted || erased_files[table] < 2) continue;
+    return InvalidCommit(kSortedMergeRule,
+                         StrCat("the compaction of table ", table,
+                                " sorts its rows, and would give them each other's row ids"),
+                         "merge its files once with 'varve maintenance apply' or DuckDB 2.0, or "
+                         "set the table's option auto_compact to false");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace varve

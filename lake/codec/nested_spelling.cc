@@ -105,6 +105,8 @@ class StructRespeller {
 class QuoteTracker {
  public:
   bool is_quoted() const { return quote_ != 0; }
+  // Whether the next character follows a backslash between single quotes.
+  bool escapes_next() const { return is_escaped_ && quote_ == '\''; }
 
   void Take(char next) {
     if (is_quoted()) {
@@ -121,11 +123,13 @@ class QuoteTracker {
 };
 
 // The cast closes each string before a separator or a bracket, and quotes every parenthesis. SQL
-// constants break that: '' opens a string after another, and CAST( or :: stands outside of one.
+// constants break that: '' opens a string after another, and CAST( or :: stands outside of one. It
+// also puts a backslash only before a quote or another backslash, unlike the constant 'C:\new'.
 bool CanBePrintedByCast(std::string_view text) {
   QuoteTracker quotes;
   for (size_t i = 0; i < text.size(); ++i) {
     const bool was_quoted = quotes.is_quoted();
+    if (quotes.escapes_next() && text[i] != '\\' && text[i] != '\'' && text[i] != '"') return false;
     quotes.Take(text[i]);
     if (quotes.is_quoted()) continue;
     const std::string_view after = text.substr(i + 1);

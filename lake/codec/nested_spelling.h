@@ -17,7 +17,7 @@ namespace varve {
 //   sent by 1.5.2   {'day': '2020-01-01'::VARCHAR, 'name': 'O''Neil'}
 //   result          {'day': '2020-01-01', 'name': 'O\'Neil'}
 //
-// A backslash alone proves nothing: 'a\\b' has two of them if 1.5 wrote it, and one if 2.0 did.
+// A doubled backslash proves nothing: 'a\\b' has two of them if 1.5 wrote it, and one if 2.0 did.
 // `is_from_duckdb_1` says that 1.5 has just sent the text. Without it, a text is respelled only if
 // the cast cannot have printed it. The result is nullopt if the text is to stay as it is.
 std::optional<std::string> RespellStruct(std::string_view text, bool is_from_duckdb_1);

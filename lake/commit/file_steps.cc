@@ -308,22 +308,19 @@ absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* row
 
 absl::Status NoteForeignFiles(const Catalog& catalog, RowTransaction* rows) {
   if (catalog.main() != nullptr || !HasFileRowsAndQueue(*rows)) return absl::OkStatus();
-  std::string newest;
   // Also those that end, which an earlier release may have added.
   std::vector<std::string> borrowed;
   const auto note = [&](const VisitedRow& row) {
-    if (IsAddedFile(row) && TimeOfPath(row.Text("path")) > TimeOfPath(newest))
-      newest = row.Text("path");
     if (IsBorrowedFile(row)) borrowed.emplace_back(row.Text("path"));
     return absl::OkStatus();
   };
   for (const RelationId relation : kFileRelations) {
     VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachWritten(relation, note));
   }
-  if (newest.empty() && borrowed.empty()) return absl::OkStatus();
-  rows->AddCommitStep([&catalog, newest, borrowed = std::move(borrowed)](Commit& commit) {
+  if (borrowed.empty()) return absl::OkStatus();
+  rows->AddCommitStep([borrowed = std::move(borrowed)](Commit& commit) {
     for (const std::string& path : borrowed) NoteBorrowedFile(path, &commit);
-    return InheritAddedFile(catalog, newest, &commit);
+    return absl::OkStatus();
   });
   return absl::OkStatus();
 }

@@ -22,8 +22,7 @@ absl::Status QueueLeavingFiles(const PendingCommit& pending, RowTransaction* row
 absl::Status AdmitReturningFiles(const Catalog& catalog, const PendingCommit& pending,
                                  RowTransaction* rows, const Commit* commit);
 
-// Notes the files that may be another lake's: borrowed ones (lake/files/other_lakes.h), and those
-// that a copy registers by ducklake_add_data_files.
+// Notes the borrowed files, which may be another lake's (lake/files/other_lakes.h).
 absl::Status NoteForeignFiles(const Catalog& catalog, RowTransaction* rows);
 
 }  // namespace varve

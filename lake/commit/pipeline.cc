@@ -14,6 +14,7 @@
 #include "lake/client/client_faults.h"
 #include "lake/commit/file_steps.h"
 #include "lake/commit/first_ids.h"
+#include "lake/commit/index_check.h"
 #include "lake/commit/staged_commit.h"
 #include "lake/commit/statistics_steps.h"
 #include "lake/commit_pipeline.h"
@@ -223,7 +224,9 @@ absl::Status MarkEditedBounds(PipelineRun& run) {
 }
 
 absl::Status CheckConstraints(PipelineRun& run) {
-  return run.pending.check_constraints();
+  if (run.pending.check_constraints) return run.pending.check_constraints();
+  return check_unique_indexes == nullptr ? absl::OkStatus()
+                                         : check_unique_indexes(CommitView(run.rows));
 }
 
 absl::Status CheckPathOfNewFiles(PipelineRun& run) {
@@ -270,7 +273,7 @@ constexpr auto kCommitSteps = std::to_array<CommitStep>({
     {kDerive, "statistics", kFileWriters, KeepStatistics, kIfCorrecting},
     {kDerive, "statistics-cache", kAnnouncers, Announce, kIfCorrecting},
     {kDerive, "edited-bounds", {kClient, kRetract, kHeal}, MarkEditedBounds},
-    {kValidate, "unique-indexes", {kClient, kDump}, CheckConstraints},
+    {kValidate, "unique-indexes", {kClient, kDump, kMerge, kRestore}, CheckConstraints},
     {kValidate, "data-path", {kClient}, CheckPathOfNewFiles},
     {kValidate, "current-counters", {kClient}, RequireCurrentCounters, kIfCorrecting},
     {kValidate, "guard", {kClient, kMerge, kFold}, Validate},

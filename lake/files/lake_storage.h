@@ -85,12 +85,16 @@ class LakeStorage {
 // Whether another file may have the path of this added one by the time it is needed again.
 bool HasReusableName(std::string_view path);
 
-// The name of the server's copy of a client's delete file (maintenance/client/dated_deletes.h) ends
-// in this way.
+// The names of the files that the server puts into a client's commit end in these ways
+// (maintenance/client/).
 inline constexpr std::string_view kDatedDeletesSuffix = "-dated-delete.parquet";
+inline constexpr std::string_view kRenewedIdsSuffix = "-renewed-ids.parquet";
+inline bool IsCopyByServer(std::string_view path) {
+  return path.ends_with(kDatedDeletesSuffix) || path.ends_with(kRenewedIdsSuffix);
+}
 // Whether the client deletes this file of its commit if it gets no answer.
 inline bool IsDeletedOnRollback(std::string_view path) {
-  return IsClientFile(path) && !path.ends_with(kDatedDeletesSuffix);
+  return IsClientFile(path) && !IsCopyByServer(path);
 }
 
 // LakeStorage::OpenFolder.

@@ -15,11 +15,18 @@ constexpr auto kHasExpired = [](const auto& token) { return token.expired(); };
 }  // namespace
 
 OrphanSearches::Token OrphanSearches::Begin() {
-  Token token = std::make_shared<char>();
+  Token token(last_end_.get(), [last_end = last_end_](const void* /*unused*/) {
+    *last_end = absl::ToUnixSeconds(SteadyNow());
+  });
   const MutexLock lock(&mutex_);
   std::erase_if(searches_, kHasExpired);
   searches_.push_back(token);
   return token;
+}
+
+bool OrphanSearches::WasActiveSince(absl::Time time) const {
+  const MutexLock lock(&mutex_);
+  return !std::ranges::all_of(searches_, kHasExpired) || *last_end_ >= absl::ToUnixSeconds(time);
 }
 
 OrphanSearches::Token OrphanSearches::Announce(std::vector<std::string> paths) {

@@ -7,12 +7,15 @@
 // Thread-safety: any thread. Ownership: of main's catalog (Catalog::listener).
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "base/mutex.h"
 #include "catalog/commit_listener.h"
 
@@ -24,6 +27,8 @@ class OrphanSearches : public CommitListener {
 
   // The search is under way while its token lives. Call it before reading which files are known.
   Token Begin();
+  // Whether one has been under way at that time of SteadyNow, or later.
+  bool WasActiveSince(absl::Time time) const;
 
   // The full paths are known while the token lives.
   Token Announce(std::vector<std::string> paths);
@@ -35,6 +40,9 @@ class OrphanSearches : public CommitListener {
   absl::Status WaitForEarlier(const std::function<bool()>& is_cancelled) const;
 
  private:
+  // In seconds of SteadyNow. Tokens share it, because they may outlive the catalog.
+  const std::shared_ptr<std::atomic<int64_t>> last_end_ =
+      std::make_shared<std::atomic<int64_t>>(INT64_MIN);
   mutable Mutex mutex_;
   std::vector<std::weak_ptr<const void>> searches_ ABSL_GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const std::vector<std::string>>> announced_ ABSL_GUARDED_BY(mutex_);

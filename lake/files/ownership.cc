@@ -29,10 +29,10 @@
 #include "lake/files/lake_storage.h"
 #include "lake/files/progress_record.h"
 #include "lake/files/relocations.h"
+#include "lake/files/storage_access.h"
 #include "objects/missing_bucket.h"
 #include "objects/object_store.h"
 #include "store/store_format.h"
-#include "tiers/path_time.h"
 
 namespace varve {
 namespace {
@@ -43,37 +43,18 @@ ReadView LatestView(const Catalog& catalog) {
   return {state, state->last_snapshot};
 }
 
-// Both signs must agree, because a file's name may not tell its time, and a restore gives old files
-// new ids.
-FileHolder HolderOfInheritance(const proto::Lineage& lineage, FileOwnership::Kind kind) {
-  return {.description = kind == FileOwnership::Kind::kImport
-                             ? "the source of the import; DuckDB's clean-up does not know it"
-                             : "the catalog that this one is a copy of",
-          .release = "varve adopt",
-          .needs =
-              [until = std::max(lineage.inherited_until() / 1'000, lineage.newest_inherited_name()),
-               first_own = lineage.first_own_file()](const FileInQueue& file) {
-                return TimeOfPath(file.path).value_or(0) <= until ||
-                       file.id.value_or(first_own) < first_own;
-              }};
-}
-
 FileOwnership FencedBy(FileOwnership::Kind kind, std::string owner) {
   return {.kind = kind,
           .owner = std::move(owner),
           .holder = FileHolder{.description = "the catalog that owns the data path",
-                               .release = "varve adopt"},
-          .binds_clients = true};
+                               .release = "varve adopt"}};
 }
 
-absl::StatusOr<bool> IsOnOtherMachine(const ReadView& view) {
-  VARVE_ASSIGN_OR_RETURN(const LakeStorage storage, LakeStorage::Open(view));
-  const std::string& data_path = storage.directories().data_path();
-  std::error_code error;
-  // The original may have replaced all files that the copy knows.
-  if (!std::filesystem::is_empty(data_path, error) && !error) return false;
-  return !SplitObjectPath(data_path).has_value() &&
-         storage.Look().value_or(Sight::kFiles) == Sight::kNothing;
+FileOwnership OutOfReach(const absl::Status& cause) {
+  return {.kind = FileOwnership::Kind::kUnreached,
+          .owner = std::string(MessageOf(cause)),
+          .holder = FileHolder{.description = "the lack of access to the data path",
+                               .release = std::string(kStorageRemedies)}};
 }
 
 bool IsOutside(std::string_view data_path, std::string_view path) {
@@ -184,24 +165,15 @@ absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const Read
   }
   FileOwnership ownership{.kind = record.has_value() ? kOwner : kUnclaimed};
   if (lineage.awaits_adoption()) {
-    ownership.kind = lineage.is_import() && !is_of_other ? kImport : kCopy;
-    ownership.holder = HolderOfInheritance(lineage, ownership.kind);
-    if (is_of_other) ownership.owner = record->home;
-    ownership.binds_clients = is_of_other;
-    if (ownership.kind == kCopy && !is_of_other) {
-      VARVE_ASSIGN_OR_RETURN(const bool is_elsewhere, IsOnOtherMachine(view));
-      ownership.binds_clients = !is_elsewhere;
-    }
+    ownership = FencedBy(kCopy, is_of_other ? record->home : "");
   } else if (std::optional<std::string> other = FindOwnerLeftBehind(view, lineage)) {
     ownership = {.kind = kRelocated,
                  .owner = *std::move(other),
                  .holder = FileHolder{.description = "the catalog that owns the former data path",
                                       .release = "varve adopt",
-                                      .needs =
-                                          [data_path](const FileInQueue& file) {
-                                            return IsOutside(data_path, file.path);
-                                          }},
-                 .binds_clients = true};
+                                      .needs = [data_path](const FileInQueue& file) {
+                                        return IsOutside(data_path, file.path);
+                                      }}};
   } else if (!found.others.empty()) {
     std::set<std::string> homes;
     for (const OwnerRecord& lake : found.others) homes.insert(lake.home);
@@ -274,6 +246,8 @@ std::string FileOwnership::Explanation() const {
   switch (kind) {
     case Kind::kOwner:
     case Kind::kUnclaimed: break;
+    case Kind::kUnreached:
+      return StrCat("the lake is degraded: the server cannot use its data path (", owner, ")");
     case Kind::kShared: return StrCat("the data path is shared with another lake, ", owner);
     case Kind::kSuccessor:
       return "an earlier lake in this catalog's place, since dropped or renamed, has used the data "
@@ -281,9 +255,8 @@ std::string FileOwnership::Explanation() const {
     case Kind::kCopied: return StrCat("the copy ", owner, " may have written to the data path");
     case Kind::kUnknown:
       return "the owner record in the data path is gone, malformed or out of reach";
-    case Kind::kImport: return "this catalog was imported, and has not adopted the lake's files";
     case Kind::kCopy:
-      return StrCat("this catalog is a copy, and has not adopted the lake's files",
+      return StrCat("this catalog is an import or a copy, and has not adopted the lake's files",
                     owner.empty() ? "" : " from ", owner);
     case Kind::kRelocated: return StrCat("the files outside the data path are shared with ", owner);
     case Kind::kFenced: return StrCat("the lake's files are owned by ", owner);
@@ -291,10 +264,15 @@ std::string FileOwnership::Explanation() const {
   return "";
 }
 
-absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view) {
-  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(catalog));
-  VARVE_ASSIGN_OR_RETURN(const FoundRecords found, ReadRecordsOfDataPath(view, lineage));
-  return DecideOwnership(catalog, view, lineage, found);
+std::string FileOwnership::Remedy() const {
+  assert(!Explanation().empty());
+  if (kind == Kind::kUnreached) return std::string(kStorageRemedies);
+  if (kind == Kind::kShared) {
+    return StrCat("once each lake named here is gone, delete ", kOwnerRecordName,
+                  " and run varve adopt");
+  }
+  return StrCat(kind == Kind::kUnknown ? "an outage needs no action; otherwise, " : "",
+                "once no other catalog needs these files: varve adopt");
 }
 
 absl::StatusOr<FileOwnership> ReadOwnershipIfSeen(const Catalog& catalog, const ReadView& view) {
@@ -304,27 +282,21 @@ absl::StatusOr<FileOwnership> ReadOwnershipIfSeen(const Catalog& catalog, const 
   return DecideOwnership(catalog, view, lineage, found.value_or(FoundRecords()));
 }
 
-absl::StatusOr<proto::Lineage> SaveInheritance(Catalog* main) {
-  VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, SaveLineage(main));
-  if (!lineage.awaits_adoption() || lineage.newest_inherited_name() != kAnyNameTime) return lineage;
-  int64_t newest = 0;
-  VARVE_RETURN_IF_ERROR(ForEachKnownFile(LatestView(*main), [&](std::string_view path) {
-    newest = std::max(newest, TimeOfPath(path).value_or(0));
-  }));
-  const auto set_newest = [&](proto::Lineage* one) { one->set_newest_inherited_name(newest); };
-  VARVE_RETURN_IF_ERROR(AmendLineage(main, lineage, set_newest));
-  set_newest(&lineage);
-  return lineage;
-}
-
-absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit* commit) {
-  VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, ReadLineage(main));
-  const int64_t named = TimeOfPath(path).value_or(0);
-  if (lineage.awaits_adoption() && named > lineage.newest_inherited_name()) {
-    lineage.set_newest_inherited_name(named);
-    PutLineage(lineage, commit);
+absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view) {
+  const Catalog& main = MainOf(catalog);
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(main));
+  const absl::StatusOr<FoundRecords> found =
+      main.takes_commits() ? WriteRecordIfUnclaimed(main, LatestView(main), lineage)
+                           : ReadRecordsOfDataPath(view, lineage);
+  if (absl::IsDataLoss(found.status())) return FencedBy(FileOwnership::Kind::kUnknown, "");
+  VARVE_ASSIGN_OR_RETURN(FileOwnership ownership,
+                         DecideOwnership(catalog, view, lineage, found.value_or(FoundRecords())));
+  if (ownership.holder.has_value() && ownership.holder->needs == nullptr) return ownership;
+  absl::Status reached = found.ok() ? OpenLakeFolder(view).status() : found.status();
+  if (reached.ok() && !found->own.has_value()) {
+    reached = absl::FailedPreconditionError("no owner record has been written there");
   }
-  return absl::OkStatus();
+  return reached.ok() ? ownership : OutOfReach(reached);
 }
 
 void ClaimDataPathOnce(const Catalog& catalog) {
@@ -339,7 +311,7 @@ void ClaimDataPathOnce(const Catalog& catalog) {
 }
 
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
-  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, SaveInheritance(main));
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, SaveLineage(main));
   const ReadView view = LatestView(*main);
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   VARVE_ASSIGN_OR_RETURN(const FoundRecords found, WriteRecordIfUnclaimed(*main, view, lineage));
@@ -396,7 +368,6 @@ absl::Status CarryOwnership(const Catalog& main, const std::string& to, RowTrans
   rows->AddCommitStep([&main, from, to, ownership, shares_files](Commit& commit) -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(proto::Lineage lineage, ReadLineage(main));
     if (ownership.kind == FileOwnership::Kind::kFenced) lineage.set_fenced_by(ownership.owner);
-    if (ownership.kind == FileOwnership::Kind::kCopy) lineage.set_is_import(false);
     for (const std::string& folder : std::exchange(*lineage.mutable_former_data_paths(), {})) {
       if (folder != to) lineage.add_former_data_paths(folder);
     }

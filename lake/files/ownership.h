@@ -28,10 +28,10 @@ inline constexpr absl::Duration kOwnerRecordLease = absl::Seconds(2);
 struct FileOwnership {
   enum class Kind : uint8_t {
     kOwner,
-    kUnclaimed,  // no record, and nothing inherited
+    kUnclaimed,  // there is no record, and nothing is inherited
+    kUnreached,  // the server cannot reach the data path, or cannot write its record there
     kShared,     // an unrelated lake uses the data path too; the scheduled files are this one's
-    kImport,     // it has inherited files from a catalog of which nothing is known
-    kCopy,       // … from another of Varve's
+    kCopy,       // it has inherited files from another catalog, and has not adopted them
     kRelocated,  // another catalog owns a former data path, and the files outside of both
     kFenced,     // another catalog has adopted the lake, or this one was rolled back
     kUnknown,    // there has been a record, which cannot be read now
@@ -39,34 +39,29 @@ struct FileOwnership {
     kCopied,     // a copy, served since the last adoption, may have written such files
   };
   Kind kind = Kind::kUnclaimed;
-  std::string owner;  // the home of another catalog that the record names
+  // The home of another catalog that the record names; for kUnreached, the cause.
+  std::string owner;
   // Holds the files that another catalog may need; nullopt: there are none.
   std::optional<FileHolder> holder;
 
-  // Whether the holder also counts for a client's clean-up. After an import, that runs in place of
-  // the former catalog's. And nothing is known of a local data path that this machine lacks.
-  bool binds_clients = false;
-
   bool hides_orphans() const {
-    return binds_clients || kind == Kind::kSuccessor || kind == Kind::kCopied;
+    return holder.has_value() || kind == Kind::kSuccessor || kind == Kind::kCopied;
   }
   // Why it deletes less than the owner would; empty if it does not.
   std::string Explanation() const;
+  // What ends that state. Requires: there is an explanation.
+  std::string Remedy() const;
 };
 
-// Errors: those of reading the record.
-absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view);
-// The same for a process that may not see the data path: then the lineage alone decides.
+// For a process that may not see the data path, such as the server of a catalog-only lake: the
+// lineage then decides alone.
 absl::StatusOr<FileOwnership> ReadOwnershipIfSeen(const Catalog& catalog, const ReadView& view);
+// For whoever uses the lake's storage: unless it finds the lake's files and a record of its own,
+// nothing may be deleted. A catalog that takes commits first writes a record that is missing.
+absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view);
 
-// SaveLineage, which for a copy also notes the newest name among its files.
-absl::StatusOr<proto::Lineage> SaveInheritance(Catalog* main);
-
-// For a commit that registers an existing file, which a copy has not written itself.
-absl::Status InheritAddedFile(const Catalog& main, std::string_view path, Commit* commit);
-
-// ReadOwnership, after writing the lake's record if it has none and nothing is inherited.
-// Requires: the catalog takes commits.
+// ReadOwnership, which also stores that there is a record. Errors: also those of reaching the data
+// path. Requires: the catalog takes commits.
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
 
 // Writes that record, or notes a catalog that may not among the copies, the first time that it is

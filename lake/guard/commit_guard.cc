@@ -23,11 +23,37 @@
 namespace varve {
 namespace {
 
+absl::StatusOr<bool> IsEncryptedOn(const CommitView& commit, CommitView::Side side) {
+  return commit.AnyRow(side, kMetadata, {}, VersionSet::kLive, [](const VisitedRow& setting) {
+    return setting.Text("key") == "encrypted" && setting.Text("value") == "true";
+  });
+}
+
+// DuckDB reads either all files of a lake with their keys, or none.
+absl::Status CheckEncryptionStays(const CommitView& commit) {
+  if (!commit.Changes(kMetadata)) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const bool before, IsEncryptedOn(commit, CommitView::Side::kBefore));
+  VARVE_ASSIGN_OR_RETURN(const bool after, IsEncryptedOn(commit, CommitView::Side::kAfter));
+  if (before == after) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const bool has_other_file,
+                         commit.AnyRow(CommitView::Side::kAfter, kDataFile, {}, VersionSet::kBoth,
+                                       [&](const VisitedRow& file) {
+                                         return file.Text("encryption_key").empty() == after;
+                                       }));
+  if (!has_other_file) return absl::OkStatus();
+  return InvalidCommit("encryption",
+                       "the setting encrypted would no longer fit the lake's files, so no client "
+                       "could read them",
+                       "create a new lake with that setting, and copy the tables into it");
+}
+
 absl::Status CheckGuardRules(const CommitView& commit, ReverseIndex* index) {
   VARVE_ASSIGN_OR_RETURN(const bool is_clean_up, IsFlushCleanUp(commit));
   if (is_clean_up) return absl::OkStatus();
   VARVE_RETURN_IF_ERROR(CheckConflictsSinceBase(commit));
   VARVE_RETURN_IF_ERROR(CheckNewNotNulls(commit));
+  VARVE_RETURN_IF_ERROR(CheckAddedNulls(commit));
+  VARVE_RETURN_IF_ERROR(CheckEncryptionStays(commit));
   return CheckInvariants(commit, index);
 }
 

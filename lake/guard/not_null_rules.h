@@ -20,6 +20,10 @@ absl::StatusOr<bool> ForbidsPossibleNulls(const CommitView& commit, const Visite
 // NULLs.
 absl::Status CheckNewNotNulls(const CommitView& commit);
 
+// The same rule for the rows that the commit adds: their statistics or inlined values must show no
+// NULL in a column that forbids it. DuckDB does not check the files of ducklake_add_data_files.
+absl::Status CheckAddedNulls(const CommitView& commit);
+
 // The violation of that rule. `place`: "data file 7".
 absl::Status NullInNewNotNull(int64_t table, int64_t column, std::string_view place);
 

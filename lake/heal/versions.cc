@@ -210,6 +210,49 @@ absl::Status SettleIdentities(Healing* healing, std::vector<Version> versions) {
   return SettleCluster(healing, Rule::kOverlappingIntervals, std::move(kept));
 }
 
+// Returns an id that no row of the table has had, and raises the table's next_row_id past it.
+absl::StatusOr<int64_t> TakeRowId(Healing* healing, int64_t table) {
+  int64_t id = 0;
+  for (const RelationRef& relation : healing->directory().relations()) {
+    const std::optional<InlinedName> name = ParseInlinedName(relation->name);
+    if (!name.has_value() || name->table_id != table || name->has_deletes()) continue;
+    VARVE_RETURN_IF_ERROR(healing->ForEach(
+        relation, {relation->columns.column(relation->handle[0]).name},
+        [&](const RowReader& row) { id = std::max(id, SaturatingSum(row.Int(0), 1)); }));
+  }
+  std::optional<FaultyRow> counter;
+  const RelationRef statistics = healing->Find(kTableStats);
+  VARVE_RETURN_IF_ERROR(healing->ForEachOf(
+      statistics, {Datum::Int64(table)}, {"next_row_id"}, [&](const RowReader& row) {
+        id = std::max(id, row.Int(0));
+        counter = {.relation = statistics, .handle = row.handle(), .begin = row.begin()};
+      }));
+  if (counter.has_value()) {
+    VARVE_RETURN_IF_ERROR(healing->Change(Rule::kOverlappingIntervals, *counter,
+                                          {{"next_row_id", Datum::Int64(SaturatingSum(id, 1))}},
+                                          "a row gets a new id"));
+  }
+  return id;
+}
+
+absl::Status RenumberInlinedRows(Healing* healing, const std::vector<Version>& versions) {
+  const RelationSchema& relation = *versions[0].row.relation;
+  SnapshotId kept_until = 0;
+  for (const Version& version : versions) {
+    if (version.row.begin >= kept_until) {
+      kept_until = version.end;
+      continue;
+    }
+    VARVE_ASSIGN_OR_RETURN(const int64_t id,
+                           TakeRowId(healing, ParseInlinedName(relation.name)->table_id));
+    VARVE_RETURN_IF_ERROR(
+        healing->Change(Rule::kOverlappingIntervals, version.row,
+                        {{relation.columns.column(relation.handle[0]).name, Datum::Int64(id)}},
+                        "it is another row than the one that had its id first, as chosen"));
+  }
+  return absl::OkStatus();
+}
+
 // Rows of a table that have one row id: one row that was updated, or two that got the same id.
 absl::Status SettleInlinedRows(Healing* healing, std::vector<Version> versions) {
   const RelationSchema& relation = *versions[0].row.relation;
@@ -217,7 +260,10 @@ absl::Status SettleInlinedRows(Healing* healing, std::vector<Version> versions) 
       {.name = StrCat("rows:", ParseInlinedName(relation.name)->table_id),
        .rule = Rule::kOverlappingIntervals,
        .what = StrCat("rows of ", relation.name, " have the same row id at once"),
-       .choices = {{"newer", "keeps the last written row of each id, and ends the others"}}});
+       .choices = {
+           {"newer", "keeps the last written row of each id, and ends the others"},
+           {"both", "keeps them all as different rows, and gives the later ones new ids"}}});
+  if (answer == "both") return RenumberInlinedRows(healing, versions);
   return answer.has_value()
              ? SettleCluster(healing, Rule::kOverlappingIntervals, std::move(versions))
              : absl::OkStatus();

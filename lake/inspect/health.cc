@@ -69,8 +69,8 @@ absl::StatusOr<HealthCheck> CheckVersion(const ReadView& view) {
   const bool is_newest = version == kNewestDuckLake;
   return HealthCheck{"version", Health::kGood, StrCat("DuckLake ", version),
                      is_newest ? ""
-                               : StrCat("varve migrate brings it to ", kNewestDuckLake,
-                                        ", once all clients know that")};
+                               : StrCat("varve migrate --to=", kNewestDuckLake,
+                                        " upgrades it, once all clients know that version")};
 }
 
 HealthCheck CheckColumnarFiles(const TierStats& tiers) {

@@ -52,6 +52,10 @@ bool ShowsKeeperRows(const RelationSchema& relation, const ScanOptions& options)
     return term.column == relation.handle.front() &&
            !Predicate::TermMatches(term, Datum::Int64(kKeeperId));
   });
+  // A search for orphans has no use for names, unlike a user's listing.
+  const std::optional<size_t> name =
+      relation.columns.Find(relation.id == kSchema ? "schema_name" : "table_name");
+  if (name.has_value() && uses(*name)) return false;
   return uses(*relation.columns.Find("path")) && !uses(*relation.begin_column) &&
          !uses(*relation.end_column) && !is_of_other_object;
 }

@@ -32,8 +32,7 @@ absl::StatusOr<std::vector<std::string>> FindNewFiles(const CommitView& commit,
                                                       size_t limit = SIZE_MAX) {
   std::vector<std::string> paths;
   const auto add = [&](const VisitedRow* before, const VisitedRow* file) -> absl::Status {
-    if (paths.size() == limit || before != nullptr ||
-        file->Text("path").ends_with(kDatedDeletesSuffix) ||
+    if (paths.size() == limit || before != nullptr || IsCopyByServer(file->Text("path")) ||
         file->Value("path_is_relative") == Datum::Bool(false)) {
       return absl::OkStatus();
     }
@@ -148,6 +147,20 @@ absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
                                                 ", but the lake was relocated; attach it again"));
   }
   return false;
+}
+
+absl::Status CheckNewFilesExist(const RowTransaction& rows) {
+  VARVE_ASSIGN_OR_RETURN(const LakeStorage storage, LakeStorage::Open(rows.base()));
+  const std::string& data_path = storage.directories().data_path();
+  VARVE_ASSIGN_OR_RETURN(std::vector<std::string> files,
+                         FindNewFiles(CommitView(&rows), data_path));
+  for (std::string& file : files) file.insert(0, data_path);
+  const std::vector<std::string> missing = storage.FindMissing(files).missing;
+  if (missing.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat("nothing was committed: an orphan deletion without a grace period has deleted the new "
+             "file ",
+             FileNameOf(missing.front()), "; run the transaction again"));
 }
 
 absl::Status CheckBorrowsNothingOfNeighbors(const RowTransaction& rows,

@@ -40,6 +40,9 @@ absl::StatusOr<std::string> FolderOfTable(const CommitView& commit, const std::s
 absl::StatusOr<bool> CheckNewFilesAreInDataPath(const RowTransaction& rows,
                                                 std::span<const std::string> former);
 
+// FailedPrecondition: a file that the transaction adds below the data path is not in storage.
+absl::Status CheckNewFilesExist(const RowTransaction& rows);
+
 // FailedPrecondition: the transaction borrows a file in the data path, and `check_neighbors` fails.
 // That is, a lake of the same database shares the path; it may have no owner record, by which its
 // files would be held (lake/files/other_lakes.h).

@@ -174,10 +174,12 @@ std::shared_ptr<const ProtectedRows::Holders> ProtectedRows::FindHolders() const
 
 absl::StatusOr<FileOwnership> ProtectedRows::FindOwnership() const {
   const std::lock_guard<std::mutex> lock(holders_mutex_);
-  if (ownership_.has_value() && ownership_->binds_clients) return *ownership_;
-  VARVE_ASSIGN_OR_RETURN(FileOwnership now, ReadOwnershipIfSeen(catalog_, rows_.base()));
+  if (ownership_.has_value() && ownership_->holder.has_value()) return *ownership_;
+  VARVE_ASSIGN_OR_RETURN(FileOwnership now, uses_storage_
+                                                ? ReadOwnership(catalog_, rows_.base())
+                                                : ReadOwnershipIfSeen(catalog_, rows_.base()));
   if (ownership_.has_value() &&
-      (now.binds_clients || now.hides_orphans() != ownership_->hides_orphans())) {
+      (now.holder.has_value() || now.hides_orphans() != ownership_->hides_orphans())) {
     return absl::FailedPreconditionError(
         StrCat("this transaction may no longer delete files, because ",
                now.hides_orphans() ? now.Explanation() : "the owner record has changed"));
@@ -188,7 +190,7 @@ absl::StatusOr<FileOwnership> ProtectedRows::FindOwnership() const {
 
 std::vector<FileHolder> ProtectedRows::AllHolders(const FileOwnership& ownership) const {
   std::vector<FileHolder> holders = FindHolders()->files;
-  if (ownership.binds_clients) holders.push_back(*ownership.holder);
+  if (ownership.holder.has_value()) holders.push_back(*ownership.holder);
   return holders;
 }
 
@@ -228,10 +230,14 @@ absl::Status ProtectedRows::CheckNewFiles() {
   }
   if (check_neighbors_)
     VARVE_RETURN_IF_ERROR(CheckBorrowsNothingOfNeighbors(rows_, check_neighbors_));
-  if (knowledge_ == nullptr || knowledge_->has_written_there ||
-      !(commit.Changes(kDataFile) || commit.Changes(kDeleteFile))) {
-    return absl::OkStatus();
+  if (!commit.Changes(kDataFile) && !commit.Changes(kDeleteFile)) return absl::OkStatus();
+  // A client that retries has written its files before this transaction began.
+  constexpr absl::Duration kLongestRetries = absl::Hours(1);
+  if (uses_storage_ && commit.adds_one_snapshot() &&
+      MainOf(catalog_).listener<OrphanSearches>().WasActiveSince(begun_ - kLongestRetries)) {
+    VARVE_RETURN_IF_ERROR(CheckNewFilesExist(rows_));
   }
+  if (knowledge_ == nullptr || knowledge_->has_written_there) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> former, FormerDataPaths());
   VARVE_ASSIGN_OR_RETURN(knowledge_->has_written_there, CheckNewFilesAreInDataPath(rows_, former));
   return absl::OkStatus();
@@ -277,7 +283,7 @@ absl::StatusOr<std::vector<ScheduledPath>> ProtectedRows::FindPathsToKeep(
   if (keeps_all) {
     const std::string reason =
         ownership.hides_orphans()
-            ? StrCat(ownership.Explanation(), " (see 'varve adopt')")
+            ? StrCat(ownership.Explanation(), " (", ownership.Remedy(), ")")
             : StrCat(of_forgotten->description, " needs files that the lake has forgotten");
     VARVE_ASSIGN_OR_RETURN(const auto stored, AllStoredPaths(rows_.base(), reason));
     paths.insert(paths.end(), stored.begin(), stored.end());

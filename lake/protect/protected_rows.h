@@ -31,6 +31,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/steady_time.h"
 #include "catalog/catalog.h"
 #include "catalog/overlay_scan.h"
 #include "catalog/row_transaction.h"
@@ -66,6 +67,9 @@ class ProtectedRows {
   // orphans, it is safe only if it reads the keeper rows, which then name every stored file.
   absl::StatusOr<FileOwnership> AdmitOrphanSearch() const;
 
+  // On a server that uses the lake's storage, clients delete files only under its owner record.
+  void set_uses_storage(bool uses_storage) { uses_storage_ = uses_storage; }
+
   // Other clients search for orphans in another way (keeper_rows.h).
   void set_is_duckdb(bool is_duckdb) { is_duckdb_ = is_duckdb; }
 
@@ -99,7 +103,7 @@ class ProtectedRows {
 
   std::shared_ptr<const Holders> FindHolders() const;
   std::vector<FileHolder> AllHolders(const FileOwnership& ownership) const;
-  // Asks storage each time, until it binds clients. FailedPrecondition: it has begun to, so the
+  // Asks storage each time, until it has a holder. FailedPrecondition: it has got one, so the
   // scans of one query might not agree.
   absl::StatusOr<FileOwnership> FindOwnership() const;
   absl::Status NoteScan(const RelationSchema& relation, const ScanOptions& options) const;
@@ -130,6 +134,8 @@ class ProtectedRows {
   DataPathKnowledge* knowledge_ = nullptr;
   std::function<absl::Status()> check_neighbors_;
   bool is_duckdb_ = true;
+  bool uses_storage_ = false;
+  const absl::Time begun_ = SteadyNow();
   mutable std::atomic<bool> has_listed_data_files_ = false;  // as a search for orphans does
   mutable LargeExpiry expiry_;
   ReleasedFiles released_;

@@ -4,6 +4,7 @@
 #include <regex>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "base/ducklake_type.h"
 #include "base/status.h"
 #include "base/strings.h"
@@ -98,6 +99,25 @@ std::string_view CauseOf(NestedFault fault) {
   return "";
 }
 
+// DuckDB 1.5 prints a map's key that ends in a backslash without quotes, as in {k\='a b'}. Every
+// DuckDB then takes the value's opening quote for an escaped one. Returns nullopt if there is none.
+std::optional<std::string> QuoteKeysThatEndInBackslash(std::string_view text) {
+  if (text.find("\\='") == std::string_view::npos) return std::nullopt;
+  std::string quoted;
+  bool is_in_quotes = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (!is_in_quotes && text.substr(i).starts_with("='") && quoted.ends_with('\\')) {
+      const size_t key = quoted.find_first_not_of(' ', quoted.find_last_of("{,") + 1);
+      const std::string escaped = absl::StrReplaceAll(quoted.substr(key), {{"\\", "\\\\"}});
+      quoted.replace(key, std::string::npos, StrCat("'", escaped, "'"));
+    }
+    quoted.push_back(text[i]);
+    if (text[i] == '\'') is_in_quotes = !is_in_quotes;
+    if (is_in_quotes && text[i] == '\\' && i + 1 < text.size()) quoted.push_back(text[++i]);
+  }
+  return quoted == text ? std::nullopt : std::optional(std::move(quoted));
+}
+
 std::optional<MisreadValue> InspectNested(const StoredTree& column, std::string_view text,
                                           bool is_inserted, bool is_read_by_duckdb_1) {
   const ColumnTree& tree = column.tree;
@@ -107,12 +127,16 @@ std::optional<MisreadValue> InspectNested(const StoredTree& column, std::string_
   };
   if (tree.kind == ColumnTree::Kind::kStruct) {
     if (std::optional<std::string> respelled = RespellStruct(text, is_inserted)) {
-      return misread("its fields are written as SQL constants", std::move(respelled));
+      return misread("its fields are written as SQL constants",
+                     QuoteKeysThatEndInBackslash(*respelled).value_or(*respelled));
     }
+  }
+  if (std::optional<std::string> quoted = QuoteKeysThatEndInBackslash(text)) {
+    return misread("a key in it ends in a backslash, and has no quotes", std::move(quoted));
   }
   if (HasConcatenatedString(text)) return misread("a string in it has a NUL character");
   if (is_read_by_duckdb_1 && HasBracketThatDuckDb1Misreads(text)) {
-    return misread("a string in it has an unmatched closing bracket");
+    return misread("a string in it has an unmatched closing bracket, which DuckDB 1.5 misreads");
   }
   // No other value can have a fault that the parser would find.
   if (text.find('\\') == std::string_view::npos && !tree.Contains("json") &&

@@ -53,10 +53,10 @@ absl::Status CheckRowsHaveIds(VerifyRun* run) {
         TableCensus(&lake, CommitView::Side::kAfter, table, &columns, &scope).Count());
     // Otherwise the counter is at fault, and row-id-beyond-next says so.
     if (counts.row_id_end <= next_row_id && counts.live_rows > next_row_id) {
-      run->Report(Rule::kRowsRepeated, BuiltinRelationById(kTableStats)->name,
-                  StrCat("table_id=", table),
-                  StrCat("the table has ", counts.live_rows, " live rows, but only ", next_row_id,
-                         " were ever inserted"));
+      run->Report(
+          Rule::kRowsRepeated, BuiltinRelationById(kTableStats)->name, StrCat("table_id=", table),
+          StrCat("the table has ", counts.live_rows, " live rows, but only ", next_row_id,
+                 " row ids: rows were doubled, or a client has given different rows one id"));
     }
   }
   return absl::OkStatus();

@@ -7,38 +7,43 @@
 #include <utility>
 
 #include "lake/client/file_checks.h"
-#include "maintenance/client/commit_file_access.h"
+#include "maintenance/client/commit_worker.h"
 #include "maintenance/client/dated_deletes.h"
 #include "maintenance/client/nan_flags.h"
+#include "maintenance/client/row_ids.h"
 #include "maintenance/client/uncounted_nulls.h"
 
 namespace varve {
 
+// In a catalog-only lake it reads no file. Only a new NOT NULL is then refused.
 class CommitFiles final : public ClientFileChecks {
  public:
   CommitFiles(const Catalog* catalog, CommitFileAccess access)
-      : catalog_(*catalog),
-        access_(std::move(access)),
-        dated_(catalog, access_.worker_program, access_.keep_turn) {}
+      : worker_(catalog, std::move(access)) {}
 
   absl::Status DateDeletes(Misdating misdating, RowTransaction* rows) override {
-    return access_.writes_files ? dated_.Replace(misdating, rows) : absl::OkStatus();
+    return worker_.uses_storage() && worker_.access().writes_delete_files
+               ? ReplaceMisdatedDeletes(misdating, &worker_, rows)
+               : absl::OkStatus();
+  }
+  absl::Status RenewRowIds(RowTransaction* rows) override {
+    return worker_.uses_storage() ? RenewTemporaryRowIds(&worker_, rows) : absl::OkStatus();
   }
   absl::Status CorrectNanFlags(RowTransaction* rows) override {
-    return varve::CorrectNanFlags(access_, rows);
+    return varve::CorrectNanFlags(worker_.access(), rows);
+  }
+  absl::Status CheckFlushedDeletes(const RowTransaction& rows) override {
+    return worker_.uses_storage() ? CheckDeletesOfFlush(rows, &worker_) : absl::OkStatus();
   }
   absl::Status CheckUncountedNulls(const RowTransaction& rows) override {
-    return access_.worker_program.empty() ? absl::OkStatus()
-                                          : varve::CheckUncountedNulls(catalog_, rows, access_);
+    return varve::CheckUncountedNulls(rows, &worker_);
   }
 
   // Call this once the transaction may have committed.
-  void Keep() { dated_.Keep(); }
+  void Keep() { worker_.Keep(); }
 
  private:
-  const Catalog& catalog_;
-  const CommitFileAccess access_;
-  DatedDeletes dated_;
+  CommitWorker worker_;
 };
 
 }  // namespace varve

@@ -11,35 +11,33 @@
 #include <vector>
 
 #include "base/log.h"
-#include "base/mutex.h"
 #include "base/status.h"
-#include "base/steady_time.h"
 #include "base/strings.h"
+#include "catalog/commit.h"
+#include "catalog/commit_queue.h"
 #include "catalog/commit_view.h"
+#include "catalog/lineage.h"
+#include "lake/client/row_edits.h"
 #include "lake/inspect/listing.h"
 #include "lake/protect/new_files.h"
 #include "lake/statistics/statistics_rows.h"
-#include "maintenance/parallel_transfer.h"
-#include "maintenance/worker/parquet_cipher.h"
+#include "maintenance/client/footers.h"
 #include "maintenance/worker/parquet_footer.h"
-#include "objects/cancel_requests.h"
+#include "objects/object_store.h"
 
 namespace varve {
 namespace {
 
 constexpr int64_t kDefaultRowGroupRows = 122'880;
-constexpr int64_t kMostFooterBytes = 4 << 20;
-// Other writers wait meanwhile.
-constexpr absl::Duration kLongestCheck = absl::Seconds(5);
+// Key of the `default` family. Its value is the id of the lineage whose files have been checked.
+constexpr std::string_view kCheckedImportKey = "nan_flags_checked";
 
 // The names of a file's rows of statistics that rule out NaNs, by column.
 using Claims = std::map<int64_t, std::string>;
 
 struct SuspectFile {
-  std::string path;
-  std::string encryption_key;
-  int64_t bytes = 0;
-  int64_t footer_bytes = 0;
+  FooterPlace footer;
+  int64_t table = 0;
   bool is_large = false;  // by the catalog, it may have several row groups
   bool was_read = false;
   Claims unconfirmed;
@@ -62,10 +60,13 @@ absl::StatusOr<int64_t> MostRowsOfSingleRowGroup(const CommitView& commit) {
   return group_rows / 2;
 }
 
+// Visits either the rows that a commit writes, or all that are stored.
+using RowSource = absl::FunctionRef<absl::Status(RelationId, CommitView::Visitor)>;
+
 // By file.
-absl::StatusOr<std::map<int64_t, Claims>> FindClaims(const CommitView& commit) {
+absl::StatusOr<std::map<int64_t, Claims>> FindClaims(RowSource for_each_row) {
   std::map<int64_t, Claims> claims;
-  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kFileColumnStats, [&](const VisitedRow& statistics) {
+  VARVE_RETURN_IF_ERROR(for_each_row(kFileColumnStats, [&](const VisitedRow& statistics) {
     if (statistics.Value(file_stats::kContainsNan) == Datum::Bool(false)) {
       claims[statistics.Key(2)].emplace(statistics.Key(1), statistics.version().handle);
     }
@@ -76,6 +77,7 @@ absl::StatusOr<std::map<int64_t, Claims>> FindClaims(const CommitView& commit) {
 
 // The large ones first, since time may run out.
 absl::StatusOr<std::vector<SuspectFile>> FindSuspects(const CommitView& commit,
+                                                      RowSource for_each_row,
                                                       const std::string& data_path,
                                                       std::map<int64_t, Claims> claims) {
   VARVE_ASSIGN_OR_RETURN(const int64_t most_rows, MostRowsOfSingleRowGroup(commit));
@@ -96,79 +98,17 @@ absl::StatusOr<std::vector<SuspectFile>> FindSuspects(const CommitView& commit,
     if (!folders.contains(table)) {
       VARVE_ASSIGN_OR_RETURN(folders[table], FolderOfTable(commit, data_path, table));
     }
-    files.push_back({.path = PathOfRow(folders.at(table), file),
-                     .encryption_key = std::string(file.Text("encryption_key")),
-                     .bytes = file.Int("file_size_bytes"),
-                     .footer_bytes = file.Int("footer_size"),
+    files.push_back({.footer = FooterPlace::Of(file, PathOfRow(folders.at(table), file)),
+                     .table = table,
                      .is_large = is_large,
                      .unconfirmed = std::move(of_file.mapped())});
     return absl::OkStatus();
   };
-  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kDataFile, add));
+  VARVE_RETURN_IF_ERROR(for_each_row(kDataFile, add));
   std::stable_partition(files.begin(), files.end(),
                         [](const SuspectFile& file) { return file.is_large; });
   return files;
 }
-
-absl::StatusOr<std::string> ReadFooter(DataFolder* folder, const SuspectFile& file) {
-  if (file.footer_bytes <= 0 || file.footer_bytes > kMostFooterBytes ||
-      file.bytes < file.footer_bytes + parquet::kTrailerBytes) {
-    return absl::FailedPreconditionError(StrCat("its footer_size is ", file.footer_bytes));
-  }
-  VARVE_ASSIGN_OR_RETURN(
-      std::string footer,
-      folder->ReadRange(file.path, file.bytes - parquet::kTrailerBytes - file.footer_bytes,
-                        file.footer_bytes));
-  if (file.encryption_key.empty()) return footer;
-  return DecryptFooter(footer, file.encryption_key);
-}
-
-class FooterCheck {
- public:
-  explicit FooterCheck(const CommitFileAccess* options) : options_(*options) {}
-
-  // Returns why the footer of a large file was not read.
-  absl::Status Run(const std::string& data_path, std::vector<SuspectFile>* files) {
-    if (!options_.writes_files && SplitObjectPath(data_path).has_value()) {
-      return absl::FailedPreconditionError(
-          "reading from a bucket needs --maintain or --write-delete-files");
-    }
-    VARVE_RETURN_IF_ERROR(TransferInParallel(data_path, files->size(), kLongestCheck,
-                                             [&](DataFolder* folder, size_t i) {
-                                               Check(folder, &(*files)[i]);
-                                               return absl::OkStatus();
-                                             }));
-    const MutexLock lock(&mutex_);
-    return failure_;
-  }
-
- private:
-  void Check(DataFolder* folder, SuspectFile* file) {
-    const auto is_late = [&] {
-      options_.keep_turn();
-      return SteadyNow() > deadline_;
-    };
-    absl::StatusOr<std::string> footer;
-    options_.keep_turn();
-    RunCancellably(is_late, [&] { footer = ReadFooter(folder, *file); });
-    const MutexLock lock(&mutex_);  // also bounds the memory of parsed footers
-    const absl::StatusOr<std::set<int64_t>> unbounded =
-        footer.ok() ? parquet::FindUnboundedFields(*footer) : footer.status();
-    if (unbounded.ok()) {
-      file->was_read = true;
-      std::erase_if(file->unconfirmed,
-                    [&](const auto& claim) { return !unbounded->contains(claim.first); });
-    } else if (file->is_large) {
-      failure_.Update(absl::Status(unbounded.status().code(),
-                                   StrCat(file->path, ": ", MessageOf(unbounded.status()))));
-    }
-  }
-
-  const CommitFileAccess& options_;
-  const absl::Time deadline_ = SteadyNow() + kLongestCheck;
-  Mutex mutex_;
-  absl::Status failure_ ABSL_GUARDED_BY(mutex_);
-};
 
 absl::Status AllowNans(const std::string& name, RowTransaction* rows) {
   const RelationRef relation = rows->directory()->FindById(kFileColumnStats);
@@ -178,30 +118,83 @@ absl::Status AllowNans(const std::string& name, RowTransaction* rows) {
   return rows->Update(relation, {.handle = name}, statistics->values());
 }
 
-}  // namespace
-
-absl::Status CorrectNanFlags(const CommitFileAccess& options, RowTransaction* rows) {
-  assert(options.keep_turn != nullptr);
-  const CommitView commit(rows);
-  if (!commit.adds_one_snapshot()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(auto claims, FindClaims(commit));
-  if (claims.empty()) return absl::OkStatus();
+// Returns the columns that have got the flag, each with its table.
+absl::StatusOr<std::set<std::pair<int64_t, int64_t>>> CorrectFlagsOfFiles(
+    const CommitFileAccess& access, absl::Duration limit, RowSource for_each_row,
+    RowTransaction* rows) {
+  std::set<std::pair<int64_t, int64_t>> columns;
+  VARVE_ASSIGN_OR_RETURN(auto claims, FindClaims(for_each_row));
+  if (claims.empty()) return columns;
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPath(rows->base()));
-  VARVE_ASSIGN_OR_RETURN(auto files, FindSuspects(commit, data_path, std::move(claims)));
-  const absl::Status read = FooterCheck(&options).Run(data_path, &files);
+  VARVE_ASSIGN_OR_RETURN(
+      auto files, FindSuspects(CommitView(rows), for_each_row, data_path, std::move(claims)));
+  std::vector<FooterPlace> footers;
+  footers.reserve(files.size());
+  for (const SuspectFile& file : files) footers.push_back(file.footer);
+  const auto confirm = [&](size_t i, std::string_view footer) -> absl::Status {
+    VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> unbounded, parquet::FindUnboundedFields(footer));
+    files[i].was_read = true;
+    std::erase_if(files[i].unconfirmed,
+                  [&](const auto& claim) { return !unbounded.contains(claim.first); });
+    return absl::OkStatus();
+  };
+  const absl::Status read = access.worker_program.empty()
+                                ? absl::FailedPreconditionError("the lake is catalog-only")
+                                : ReadFooters(data_path, footers, limit, access.keep_turn, confirm);
   int64_t unread = 0;
   for (const SuspectFile& file : files) {
     if (!file.was_read && !file.is_large) continue;
     if (!file.was_read) ++unread;
     for (const auto& [column, name] : file.unconfirmed) {
       VARVE_RETURN_IF_ERROR(AllowNans(name, rows));
+      columns.emplace(file.table, column);
     }
   }
-  if (unread > 0) {
-    LogWarning(StrCat("new files in ", data_path, " get contains_nan = true, because ", unread,
+  if (unread > 0 && !access.worker_program.empty()) {
+    LogWarning(StrCat("files in ", data_path, " get contains_nan = true, because ", unread,
                       " of their footers cannot be read: ", MessageOf(read)));
   }
-  return absl::OkStatus();
+  return columns;
+}
+
+}  // namespace
+
+absl::Status CorrectNanFlags(const CommitFileAccess& access, RowTransaction* rows) {
+  assert(access.keep_turn != nullptr);
+  const CommitView commit(rows);
+  if (!commit.adds_one_snapshot()) return absl::OkStatus();
+  const auto written = [&](RelationId relation, CommitView::Visitor visit) {
+    return commit.ForEachWritten(relation, visit);
+  };
+  return CorrectFlagsOfFiles(access, kLongestFooterCheck, written, rows).status();
+}
+
+absl::Status CorrectImportedNanFlags(const std::string& worker_program, Catalog* main) {
+  VARVE_ASSIGN_OR_RETURN(const proto::Lineage lineage, ReadLineage(*main));
+  if (!lineage.is_import() || !CheckHasLake(*main->LatestState()).ok()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const auto checked, main->LatestState()->GetDefault(kCheckedImportKey));
+  if (checked == lineage.id()) return absl::OkStatus();
+  RowTransaction rows(main);
+  const CommitView lake(rows.base().state());
+  const auto stored = [&](RelationId relation, CommitView::Visitor visit) {
+    return lake.ForEachRow(CommitView::Side::kBefore, relation, {}, VersionSet::kBoth, visit);
+  };
+  VARVE_ASSIGN_OR_RETURN(const auto columns,
+                         CorrectFlagsOfFiles({.worker_program = worker_program, .keep_turn = [] {}},
+                                             absl::InfiniteDuration(), stored, &rows));
+  RowEdits edits;
+  VARVE_RETURN_IF_ERROR(stored(kTableColumnStats, [&](const VisitedRow& row) {
+    if (columns.contains({row.Key(0), row.Key(1)})) {
+      edits.Update(row, {{"contains_nan", Datum::Bool(true)}});
+    }
+    return absl::OkStatus();
+  }));
+  VARVE_RETURN_IF_ERROR(edits.ApplyTo(&rows));
+  VARVE_RETURN_IF_ERROR(rows.Commit().status());
+  return main->Commit({.prepare = [&](Commit& commit) {
+    commit.PutDefault(std::string(kCheckedImportKey), lineage.id());
+    return absl::OkStatus();
+  }});
 }
 
 }  // namespace varve

@@ -8,13 +8,21 @@
 // Thread-safety: as the transaction.
 #pragma once
 
+#include <string>
+
 #include "absl/status/status.h"
+#include "catalog/catalog.h"
 #include "catalog/row_transaction.h"
 #include "maintenance/client/commit_file_access.h"
 
 namespace varve {
 
 // Corrects the files only. Requires: the owner of statistics runs afterwards.
-absl::Status CorrectNanFlags(const CommitFileAccess& options, RowTransaction* rows);
+absl::Status CorrectNanFlags(const CommitFileAccess& access, RowTransaction* rows);
+
+// The same for all files of a catalog that was imported or restored from a dump, and for their
+// tables. It commits, and does nothing if it has been done before. With an empty `worker_program`,
+// the lake is catalog-only.
+absl::Status CorrectImportedNanFlags(const std::string& worker_program, Catalog* main);
 
 }  // namespace varve

@@ -1,26 +1,23 @@
 #include "maintenance/client/uncounted_nulls.h"
 
-#include <cassert>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "base/log.h"
 #include "base/status.h"
 #include "base/steady_time.h"
 #include "base/strings.h"
 #include "catalog/commit_view.h"
 #include "lake/guard/not_null_rules.h"
+#include "lake/guard/violation.h"
 #include "lake/statistics/inlined_values.h"
 #include "lake/statistics/live_nulls.h"
 #include "maintenance/fold_inputs.h"
 #include "maintenance/job_folder.h"
 #include "maintenance/table_files.h"
-#include "maintenance/worker_process.h"
 #include "objects/cancel_requests.h"
 #include "relations/inlined_names.h"
 
@@ -61,16 +58,11 @@ absl::StatusOr<std::map<int64_t, UncountedColumns>> FindUncountedColumns(const C
 
 class NullCheck {
  public:
-  NullCheck(const Catalog* catalog, const RowTransaction* rows, TableDirectories directories,
-            const CommitFileAccess* options)
-      : catalog_(*catalog),
-        base_(rows->base()),
+  NullCheck(const RowTransaction* rows, TableDirectories directories, CommitWorker* worker)
+      : base_(rows->base()),
         commit_(rows),
         directories_(std::move(directories)),
-        options_(*options) {}
-
-  // Why the first file that was left out could not be read.
-  const absl::Status& obstacle() const { return obstacle_; }
+        worker_(*worker) {}
 
   absl::Status CheckTable(int64_t table, const UncountedColumns& uncounted) {
     VARVE_ASSIGN_OR_RETURN(auto files,
@@ -82,9 +74,14 @@ class NullCheck {
       absl::StatusOr<std::optional<int64_t>> column;
       RunCancellably([this] { return IsLate(); },
                      [&] { column = FindColumnWithNull(file, uncounted.columns); });
-      if (scratch_ != nullptr) scratch_->RemoveDownloads();
-      obstacle_.Update(column.status());
-      if (column.ok() && column->has_value())
+      if (!column.ok()) {
+        return InvalidCommit(
+            "null-in-not-null-column",
+            StrCat("DuckDB has not counted the NULLs in data file ", file.data.id,
+                   ", and the server cannot read it (", MessageOf(column.status()), ")"),
+            "create a table with the constraint, and copy the rows into it");
+      }
+      if (column->has_value())
         return NullInNewNotNull(table, **column, StrCat("data file ", file.data.id));
     }
     return absl::OkStatus();
@@ -92,7 +89,7 @@ class NullCheck {
 
  private:
   bool IsLate() const {
-    options_.keep_turn();
+    worker_.access().keep_turn();
     return SteadyNow() > deadline_;
   }
 
@@ -123,72 +120,46 @@ class NullCheck {
       return absl::DeadlineExceededError(
           StrCat("they take more than ", absl::ToInt64Seconds(kLongestNullCheck), " seconds"));
     }
-    if (!options_.writes_files && SplitObjectPath(file.data.path).has_value()) {
-      return absl::FailedPreconditionError(
-          "reading from a bucket needs --maintain or --write-delete-files");
-    }
-    if (scratch_ == nullptr) {
-      VARVE_ASSIGN_OR_RETURN(scratch_,
-                             JobFolder::CreateInScratch(MainOf(catalog_).path(), directories_));
-    }
+    VARVE_ASSIGN_OR_RETURN(JobFolder* const scratch, worker_.Folder(base_));
+    scratch->RemoveDownloads();
     proto::FoldRequest request;
     proto::InspectJob& job = *request.mutable_inspect();
-    VARVE_RETURN_IF_ERROR(DescribeInspection(base_, file, scratch_.get(), &job));
+    VARVE_RETURN_IF_ERROR(DescribeInspection(base_, file, scratch, &job));
     job.set_only_forbidden_nulls(true);
     for (const int64_t id : columns) {
       proto::InspectJob::Column& column = *job.add_columns();
       column.set_id(id);
       column.set_forbids_null(true);
     }
-    if (worker_ == nullptr) {
-      VARVE_ASSIGN_OR_RETURN(worker_,
-                             WorkerProcess::Start(options_.worker_program, WorkerEngine::kDuckDb2,
-                                                  WorkerPriority::kOfServer));
-    }
-    const auto answer = worker_->Ask(request, [this] { return IsLate(); });
-    if (!answer.ok()) {
-      worker_.reset();  // a damaged file may have ended it
-      return answer.status();
-    }
-    for (const proto::InspectResult::DeleteFile& deletes : answer->inspect().delete_files()) {
+    VARVE_ASSIGN_OR_RETURN(const proto::FoldResult answer, worker_.Ask(request));
+    for (const proto::InspectResult::DeleteFile& deletes : answer.inspect().delete_files()) {
       if (deletes.has_error()) return absl::FailedPreconditionError(deletes.error());
     }
-    for (const proto::InspectResult::Column& column : answer->inspect().columns()) {
+    for (const proto::InspectResult::Column& column : answer.inspect().columns()) {
       if (column.forbidden_nulls() > 0) return column.id();
     }
     return std::nullopt;
   }
 
-  const Catalog& catalog_;
   const ReadView& base_;
   const CommitView commit_;
   const TableDirectories directories_;
-  const CommitFileAccess& options_;
+  CommitWorker& worker_;
   const absl::Time deadline_ = SteadyNow() + kLongestNullCheck;
-  std::unique_ptr<JobFolder> scratch_;
-  std::unique_ptr<WorkerProcess> worker_;
-  absl::Status obstacle_;
 };
 
 }  // namespace
 
-absl::Status CheckUncountedNulls(const Catalog& catalog, const RowTransaction& rows,
-                                 const CommitFileAccess& options) {
-  assert(!options.worker_program.empty() && options.keep_turn != nullptr);
+absl::Status CheckUncountedNulls(const RowTransaction& rows, CommitWorker* worker) {
   const CommitView commit(&rows);
   if (!commit.Changes(kColumn) || !commit.adds_one_snapshot()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const auto tables, FindUncountedColumns(commit));
   if (tables.empty()) return absl::OkStatus();
-  VARVE_ASSIGN_OR_RETURN(TableDirectories directories, LoadDirectories(catalog, rows.base()));
-  NullCheck check(&catalog, &rows, std::move(directories), &options);
+  VARVE_ASSIGN_OR_RETURN(TableDirectories directories,
+                         LoadDirectories(worker->catalog(), rows.base()));
+  NullCheck check(&rows, std::move(directories), worker);
   for (const auto& [table, uncounted] : tables)
     VARVE_RETURN_IF_ERROR(check.CheckTable(table, uncounted));
-  if (check.obstacle().ok()) return absl::OkStatus();
-  const std::string message =
-      StrCat("SET NOT NULL was not checked against all files: ", MessageOf(check.obstacle()),
-             "; run varve verify --read-files");
-  LogWarning(StrCat(catalog.path(), ": ", message));
-  if (options.warn != nullptr) options.warn(message);
   return absl::OkStatus();
 }
 

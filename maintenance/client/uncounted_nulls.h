@@ -6,15 +6,13 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "catalog/catalog.h"
 #include "catalog/row_transaction.h"
-#include "maintenance/client/commit_file_access.h"
+#include "maintenance/client/commit_worker.h"
 
 namespace varve {
 
 // Returns the violation null-in-not-null-column (lake/guard/violation.h) if a stored file has such
-// a NULL in a row that is live after the commit. Files that cannot be read only cause a warning.
-absl::Status CheckUncountedNulls(const Catalog& catalog, const RowTransaction& rows,
-                                 const CommitFileAccess& options);
+// a NULL in a row that is live after the commit, or cannot be read.
+absl::Status CheckUncountedNulls(const RowTransaction& rows, CommitWorker* worker);
 
 }  // namespace varve

@@ -166,6 +166,32 @@ absl::StatusOr<std::set<int64_t>> FindUnboundedFields(std::string_view footer_by
   return fields;
 }
 
+absl::StatusOr<std::optional<int64_t>> FindGreatestInteger(std::string_view footer_bytes,
+                                                           int64_t field_id) {
+  VARVE_ASSIGN_OR_RETURN(ThriftValue footer, ParseFooter(footer_bytes));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<Leaf> leaves, LeavesOf(&footer));
+  const auto leaf = std::ranges::find(leaves, field_id, &Leaf::field_id);
+  std::optional<int64_t> greatest;
+  if (leaf == leaves.end() || leaf->storage != Storage::kInt64) return greatest;
+  for (ThriftValue& group : footer.List(kRowGroups)) {
+    const std::span<ThriftValue> chunks = group.List(kChunks);
+    if (chunks.size() != leaves.size()) return Corrupt("footer");
+    ThriftValue* const metadata = chunks[leaf - leaves.begin()].Struct(kChunkMetadata);
+    ThriftValue* const stated = metadata == nullptr ? nullptr : metadata->Struct(kChunkStatistics);
+    const std::string_view bound = stated == nullptr ? "" : stated->Binary(kMax).value_or("");
+    if (bound.size() != sizeof(int64_t)) continue;
+    const auto value = static_cast<int64_t>(LoadLittleEndian<uint64_t>(bound.data()));
+    greatest = std::max(greatest.value_or(value), value);
+  }
+  return greatest;
+}
+
+absl::StatusOr<size_t> CountLeaves(std::string_view footer_bytes) {
+  VARVE_ASSIGN_OR_RETURN(ThriftValue footer, ParseFooter(footer_bytes));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<Leaf> leaves, LeavesOf(&footer));
+  return leaves.size();
+}
+
 absl::StatusOr<std::string> File::Read(int64_t offset, int64_t size) {
   if (offset < 0 || size < 0 || offset > size_) return Corrupt("footer");
   std::string bytes(std::min(size, size_ - offset), '\0');

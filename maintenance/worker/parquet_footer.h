@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <fstream>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -43,6 +44,13 @@ struct RowGroup {
 
 // The field ids of the leaves that have values but no bounds in a row group before the last.
 absl::StatusOr<std::set<int64_t>> FindUnboundedFields(std::string_view footer_bytes);
+
+// The greatest value of an INT64 leaf, by the bounds of its row groups; nullopt: the file has no
+// such leaf, or states no bounds.
+absl::StatusOr<std::optional<int64_t>> FindGreatestInteger(std::string_view footer_bytes,
+                                                           int64_t field_id);
+
+absl::StatusOr<size_t> CountLeaves(std::string_view footer_bytes);
 
 class File {
  public:

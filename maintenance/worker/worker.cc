@@ -23,6 +23,7 @@
 #include "maintenance/worker/iceberg_files.h"
 #include "maintenance/worker/parquet_files.h"
 #include "maintenance/worker/row_ends.h"
+#include "maintenance/worker/row_ids.h"
 #include "maintenance/worker/row_merge.h"
 
 namespace varve {
@@ -108,6 +109,8 @@ class Worker {
       VARVE_ASSIGN_OR_RETURN(*result.mutable_inspect(), InspectFile(duckdb, request.inspect()));
     } else if (request.has_list_deletes()) {
       VARVE_ASSIGN_OR_RETURN(*result.mutable_listed(), ListDeletes(duckdb, request.list_deletes()));
+    } else if (request.has_row_ids()) {
+      VARVE_ASSIGN_OR_RETURN(*result.mutable_row_ids(), ReadRowIds(duckdb, request.row_ids()));
     } else if (request.has_redate()) {
       const proto::RedateJob& job = request.redate();
       for (const proto::FoldOutput& output : job.outputs()) {
@@ -127,6 +130,7 @@ class Worker {
       case proto::FoldRequest::kIceberg: return request.iceberg().folder();
       case proto::FoldRequest::kInspect: return request.inspect().folder();
       case proto::FoldRequest::kListDeletes: return request.list_deletes().folder();
+      case proto::FoldRequest::kRowIds: return request.row_ids().folder();
       case proto::FoldRequest::kRedate: return request.redate().folder();
       case proto::FoldRequest::kMerge: return request.merge().folder();
       default: return request.job().folder();

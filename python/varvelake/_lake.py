@@ -129,7 +129,7 @@ class Lake:
         except Refused as refusal:
             report = rows_of(self._call("merge", [name], strict=strict, dry_run=True, format="json").stdout)
             if objects := {row["object"]: row["conflict"] for row in report if row["conflict"]}:
-                advice = f"\nMerges are strict by default; merge({name!r}, strict=False) keeps the rows of both."
+                advice = f"\nIn Python, merge({name!r}, strict=False) keeps the rows of both."
                 raise Conflict(str(refusal) + advice * ("--strict" in str(refusal)), objects) from None
             raise
 
@@ -143,8 +143,6 @@ class Lake:
             raise InvalidArgument(f"run does not take {min(own)}=")
         if command == "golden":
             raise InvalidArgument("use the methods golden and check_golden")
-        if command == "migrate" and not (flags.get("to") or flags.get("dry_run")):
-            raise InvalidArgument("pass to='1.0' or to='1.1'; DuckDB 1.5 cannot read a lake of DuckLake 1.1")
         if command == "relocate":
             arguments = tuple(absolute(str(path)) for path in arguments)
         if command == "verify" and flags.get("read_files") and self._server is not None:  # which a server refuses
@@ -207,7 +205,7 @@ class Lake:
         for check in rows_of(self._call("doctor", [], format="json").stdout):
             if check["about"] == "abandoned commit":
                 warnings.warn(f"{check['found']}; {check['what to do']}", stacklevel=3)
-            if check["about"] == "ownership" and "is a copy" in check["found"]:
+            if check["about"] == "ownership" and "has not adopted" in check["found"]:
                 warnings.warn("this catalog is a copy until you run('adopt'); do that once no other catalog needs the "
                               "files in its data path. If it still has the original's, and you have copied the files "
                               "too, first run('relocate', PATH)", stacklevel=3)

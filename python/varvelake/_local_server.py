@@ -35,7 +35,7 @@ class LocalServer:
             self.parameters["requirepeer"] = pwd.getpwuid(os.geteuid()).pw_name
         self._process = os.getpid()
         # A bare descriptor, which no garbage collection closes: connections may outlive this object.
-        self._descriptor, greeting = join(f"\0varvelake/{os.geteuid()}/{identity}", catalog, with_defaults(flags))
+        self._descriptor, greeting = join(f"\0varvelake/{os.geteuid()}/{identity}", catalog, flags)
         self.catalog = catalog
         self._directory = os.open(catalog, os.O_PATH)  # so that no other catalog gets its identity
         joined.add(self)
@@ -78,14 +78,9 @@ def stop_displaced_servers() -> None:
             server.leave()
 
 
-def with_defaults(flags: list[str]) -> list[str]:
-    """A server that writes into the data path also claims it, so that no other lake takes its files for orphans."""
-    is_decided = any(flag.startswith("--write-delete-files") or flag == "--forbid-new-files" for flag in flags)
-    return flags if is_decided else [*flags, "--write-delete-files"]
-
-
 def is_in_effect(flag: str, running: list[str]) -> bool:
-    if flag == "--maintain=false" and not any(one.partition("=")[0] == "--maintain" for one in running):
+    is_given = any(one.partition("=")[0] == flag.partition("=")[0] for one in running)
+    if not is_given and flag in ("--maintain=false", "--write-delete-files", "--retract-abandoned"):
         return True  # the default
     return flag in running
 

@@ -355,7 +355,8 @@ absl::Status RefuseSharedTables(MergeStates* states, ObjectChanges* objects) {
     if (!on_main) continue;
     VARVE_ASSIGN_OR_RETURN(const bool on_branch, table->rows_of_branch.ChangesRows());
     if (on_branch)
-      object.Refuse(object.OnBothSides("both have changed its rows, which --strict forbids"));
+      object.Refuse(object.OnBothSides(
+          "both have changed its rows; --strict=false keeps the changes of both"));
   }
   return absl::OkStatus();
 }

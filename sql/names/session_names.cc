@@ -83,7 +83,7 @@ int64_t SizeOf(const std::vector<LakeRef>& lakes, Oid oid) {
 
 // Without the relations that are hidden from the user. `only`: as DescribeLakeWithOnly, if given.
 SystemSchemaRef DescribePermitted(const LakeTransactionRef& lake, std::string_view only,
-                                  const RelationRef& flushed = nullptr) {
+                                  const RelationRef& also_shown = nullptr) {
   const RelationDirectory& all = *lake->rows.directory();
   std::vector<RelationRef> shown;
   if (only.empty()) {
@@ -92,9 +92,9 @@ SystemSchemaRef DescribePermitted(const LakeTransactionRef& lake, std::string_vi
     shown.push_back(named);
   }
   std::erase_if(shown, [&](const RelationRef& relation) {
-    return relation == flushed || !lake->permitted.Shows(*relation);
+    return relation == also_shown || !lake->permitted.Shows(*relation);
   });
-  if (flushed != nullptr) shown.push_back(flushed);
+  if (also_shown != nullptr) shown.push_back(also_shown);
   const RelationDirectory permitted(std::move(shown));
   return only.empty() ? DescribeLake(permitted, DescriptionOf(lake))
                       : DescribeLakeWithOnly(only, permitted, DescriptionOf(lake));
@@ -219,7 +219,12 @@ SystemContextRef SessionNames::System() const {
       continue;
     }
     if (const LakeRights& rights = (*transaction)->permitted.rights(); !rights.reads_all()) {
-      if (rights.anywhere() != 0) {
+      if (is_dump_session()) {
+        // As in PostgreSQL, pg_dump finds a table that it may not lock, and fails.
+        context->schemas.push_back(DescribePermitted(
+            *transaction, only, (*transaction)->rows.directory()->FindById(kSnapshot)));
+        has_found_others_ = true;
+      } else if (rights.anywhere() != 0) {
         context->schemas.push_back(DescribePermitted(*transaction, only));
         has_found_others_ = true;  // the answer must not be cached
       }
@@ -405,6 +410,10 @@ absl::StatusOr<TableRef> SessionNames::FindTable(const PgQuery__RangeVar& name) 
   if (const auto* const stored = dynamic_cast<const LakeTable*>(found.get())) {
     VARVE_RETURN_IF_ERROR(Lock(*stored, lock_mode::kRead));
     const RelationSchema& relation = *stored->relation();
+    if (relation.id == kSnapshot && is_dump_session() &&
+        state_.settings->Get("transaction_read_only") == "on") {
+      VARVE_RETURN_IF_ERROR(CheckMayDumpRows(*stored->transaction()));
+    }
     const bool reads_parent = stored->at() && relation.versioning == Versioning::kViaParent;
     VARVE_RETURN_IF_ERROR(
         stored->transaction()->rows.ExpandRangeEnds(reads_parent ? relation.parent : relation.id));

@@ -10,9 +10,12 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/change_feed.h"
+#include "catalog/lake_version.h"
 #include "catalog/ref_state.h"
 #include "catalog/relation_edits.h"
 #include "catalog/row_changes.h"
+#include "catalog/upkeep/excise.h"
+#include "lake/protect/bucket_rows.h"
 #include "relations/inlined_names.h"
 #include "relations/row_reader.h"
 #include "sql/values/sql_error.h"
@@ -45,6 +48,36 @@ absl::StatusOr<bool> HasOnlyLoadedSnapshots(const ReadView& view) {
 bool IsDumpSession(const Settings& settings) {
   return settings.Get("search_path") == "" &&
          (settings.Get("row_security") == "off" || settings.Get("application_name") == "pg_dump");
+}
+
+absl::Status CheckMayDumpLake(const LakeTransaction& lake) {
+  if (!lake.permitted.rights().reads_all()) {
+    return MakeError(sqlstate::kInsufficientPrivilege,
+                     StrCat("permission denied: the dump would lack all or part of schema \"",
+                            lake.lake->schema, "\""),
+                     "Dump as a reader of the whole lake, or choose other schemas with --schema.");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckMayDumpRows(const LakeTransaction& lake) {
+  const ReadView& view = lake.rows.base();
+  if (!CheckHasLake(*view.state()).ok()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::string version, LakeVersion(view));
+  if (!IsOpenToDuckDb15(version)) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const RetainedSnapshots retained,
+                         RetainedOf(*lake.lake->catalog, *view.state(), absl::Now()));
+  for (const SnapshotInterval snapshots : retained.runs()) {
+    VARVE_ASSIGN_OR_RETURN(const auto buckets, FindBucketsOverRows(view, snapshots));
+    if (buckets.empty()) continue;
+    return MakeError(
+        sqlstate::kObjectNotInPrerequisiteState,
+        StrCat("in some snapshots, table ", buckets.begin()->second,
+               " has rows outside its bucket partitioning, which DuckDB 1.5 would miss in a "
+               "restored dump (bucket-over-rows)"),
+        "Move to PostgreSQL with 'varve export', and back up with 'varve checkpoint create'.");
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckMayReplaceLake(const LakeTransaction& lake) {

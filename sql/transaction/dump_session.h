@@ -18,6 +18,12 @@ namespace varve::sql {
 // not give it a right over a lake that is in use.
 bool IsDumpSession(const Settings& settings);
 
+// Before pg_dump locks the lake's ducklake_snapshot: whether the dump would be whole. Errors:
+// 42501.
+absl::Status CheckMayDumpLake(const LakeTransaction& lake);
+// Before it reads that table's rows: whether they would be right in PostgreSQL. Errors: 55000.
+absl::Status CheckMayDumpRows(const LakeTransaction& lake);
+
 // Before --clean drops one of DuckLake's tables: whether it will be able to drop all of them.
 // Errors: 42501, 55000.
 absl::Status CheckMayReplaceLake(const LakeTransaction& lake);

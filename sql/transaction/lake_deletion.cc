@@ -36,8 +36,9 @@ absl::Status CheckNobodyNeedsFiles(const LakeTransaction& lake) {
   VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue, ReadQueueWithHolds(view, {}));
   if (std::ranges::count(queue, FileHold::kMoved, &QueuedFile::hold) > 0)
     return held_by(kMovedFileHolder);
-  if (ownership.holder.has_value() || ownership.hides_orphans()) {
-    return absl::FailedPreconditionError(StrCat(ownership.Explanation(), " (see 'varve adopt')"));
+  if (ownership.hides_orphans()) {
+    return absl::FailedPreconditionError(
+        StrCat(ownership.Explanation(), " (", ownership.Remedy(), ")"));
   }
   return CheckHasNoCopy(catalog, view);
 }

@@ -102,31 +102,14 @@ absl::Status CheckNoneHaveExpired(const ReadView& view, int64_t table, int64_t f
              first + 1));
 }
 
-absl::StatusOr<std::set<SnapshotId>> FindDrops(const CommitView& lake, int64_t table, int64_t first,
-                                               int64_t last) {
-  std::set<SnapshotId> ends;
-  std::set<SnapshotId> begins;
-  VARVE_RETURN_IF_ERROR(lake.ForEachRow(
-      CommitView::Side::kBefore, kTable, {table}, VersionSet::kBoth, [&](const VisitedRow& row) {
-        begins.insert(row.begin());
-        if (std::cmp_greater_equal(row.end(), first) && std::cmp_less_equal(row.end(), last)) {
-          ends.insert(row.end());
-        }
-        return absl::OkStatus();
-      }));
-  std::erase_if(ends, [&](SnapshotId end) { return begins.contains(end); });
-  return ends;
-}
-
-absl::Status CheckDropsAreListable(const ReadView& view, int64_t table, int64_t first, int64_t last,
-                                   SnapshotId* culprit) {
+absl::Status CheckEndsAreListable(const ReadView& view, int64_t table, int64_t first, int64_t last,
+                                  SnapshotId* culprit) {
   const RelationRef inlined = view.relations().FindByName(InlinedDeleteName(table));
   if (inlined == nullptr || !IsInlinedDeletesRelation(*inlined)) return absl::OkStatus();
   const CommitView lake(view.state());
-  VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> drops, FindDrops(lake, table, first, last));
-  if (drops.empty()) return absl::OkStatus();
   const auto check = [&](const VisitedRow& file) -> absl::Status {
-    if (!drops.contains(file.end())) return absl::OkStatus();
+    if (std::cmp_less(file.end(), first) || std::cmp_greater(file.end(), last))
+      return absl::OkStatus();
     VARVE_ASSIGN_OR_RETURN(const bool has_inlined_deletes,
                            lake.AnyRow(CommitView::Side::kBefore, inlined->id, {file.Key(1)},
                                        VersionSet::kLive, [](const VisitedRow&) { return true; }));
@@ -134,9 +117,9 @@ absl::Status CheckDropsAreListable(const ReadView& view, int64_t table, int64_t 
     *culprit = file.end();
     return MakeError(sqlstate::kObjectNotInPrerequisiteState,
                      StrCat("snapshot ", file.end(),
-                            " has dropped the table, whose inlined deletes make DuckDB list that "
-                            "wrongly: read the changes up to snapshot ",
-                            file.end() - 1, ", delete all rows, and go on from ", file.end() + 1));
+                            " has ended a file with inlined deletes, which DuckDB 1.5 would list "
+                            "wrongly: use DuckDB 2.0, or read the table at snapshot ",
+                            file.end(), ", and its changes from ", file.end() + 1));
   };
   return lake.ForEachRow(CommitView::Side::kBefore, kDataFile, {table}, VersionSet::kEnded, check);
 }
@@ -253,7 +236,7 @@ absl::StatusOr<std::optional<Row>> CheckDeletesAreListable(const ReadView& view,
   }
   const bool is_of_duckdb20 = scan.is_of_duckdb && reads("file_format");
   if (status.ok() && !is_of_duckdb20) {
-    status = CheckDropsAreListable(view, table, *ends.least, *ends.greatest, &culprit);
+    status = CheckEndsAreListable(view, table, *ends.least, *ends.greatest, &culprit);
   }
   if (status.ok()) return std::nullopt;
   const SqlError error = SqlErrorOf(status);

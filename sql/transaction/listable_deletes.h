@@ -4,8 +4,8 @@
 // excision and DuckDB's own expiry remove them without a trace. So a range must not begin at S.
 // Within a range, such rows were also inserted, and no net change is lost.
 //
-// Of a file that ends with inlined deletes, DuckDB 1.5 lists only those, or else all its rows. An
-// undrop puts such ends within reach of a range, which must then not contain the drop.
+// Of a file that ends with inlined deletes, DuckDB 1.5 lists only those, or else all its rows. So
+// a range must not contain such an end, be it a delete, a rewrite or a drop.
 // Nor may it contain a restore that has brought back files with their deletes.
 //
 // DuckDB compares each delete file with the last one before the range. A deletion vector of DuckDB

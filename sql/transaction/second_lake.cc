@@ -50,15 +50,19 @@ absl::StatusOr<std::string> DataFolderOf(const Catalog& catalog) {
 
 }  // namespace
 
-absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
-                                 const RowTransaction& rows) {
-  if (rows.last_snapshot().value_or(0) > 0) return absl::OkStatus();
+absl::StatusOr<std::string> DataPathOfNewLake(const RowTransaction& rows) {
   std::string data_path;
+  if (rows.last_snapshot().value_or(0) > 0) return data_path;
   VARVE_RETURN_IF_ERROR(CommitView(&rows).ForEachWritten(kMetadata, [&](const VisitedRow& row) {
-    if (row.Text("key") == "data_path") data_path = WithoutFileScheme(row.Text("value"));
+    if (row.Text("key") == "data_path") data_path = row.Text("value");
     return absl::OkStatus();
   }));
-  if (data_path.empty()) return absl::OkStatus();
+  return data_path;
+}
+
+absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
+                                 std::string_view data_path) {
+  data_path = WithoutFileScheme(data_path);
   for (const LakeRef& other : OtherLakes(database, schema)) {
     VARVE_ASSIGN_OR_RETURN(const bool is_copy, IsCopyWithFilesIn(*other->catalog, data_path));
     if (!is_copy) continue;

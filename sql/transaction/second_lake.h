@@ -12,10 +12,13 @@
 
 namespace varve::sql {
 
-// Errors: 55000 if the transaction creates a lake in `schema` with the data path of another one of
-// the database that was imported, cloned or restored, or with that of a clone's original.
+// The data path of the lake that the transaction creates; empty if it creates none.
+absl::StatusOr<std::string> DataPathOfNewLake(const RowTransaction& rows);
+
+// For a new lake in `schema`. Errors: 55000 if its data path is that of another lake of the
+// database that was imported, cloned or restored, or that of a clone's original.
 absl::Status CheckIsNoSecondLake(const Database& database, const Lake& schema,
-                                 const RowTransaction& rows);
+                                 std::string_view data_path);
 
 // Errors: 55000 if another lake of the database has its data path in, above or below that of
 // `lake`.

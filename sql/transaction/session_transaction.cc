@@ -13,6 +13,7 @@
 #include "lake/access/commit_check.h"
 #include "lake/client/whole_flush.h"
 #include "lake/commit_pipeline.h"
+#include "lake/files/storage_access.h"
 #include "lake/lost_ids.h"
 #include "maintenance/client/commit_files.h"
 #include "sql/syntax/nodes.h"
@@ -283,6 +284,7 @@ absl::StatusOr<LakeTransactionRef> SessionTransaction::InLake(std::string_view s
   transaction->take_turn = options_.take_turn;
   if (caller_ != nullptr) transaction->permitted.SetRights(caller_->RightsIn(schema));
   transaction->protected_rows.set_is_duckdb(options_.is_duckdb);
+  transaction->protected_rows.set_uses_storage(!options_.worker_program.empty());
   transaction->protected_rows.SetNeighborCheck([database = database_, lake = transaction->lake] {
     return CheckSharesNoDataPath(*database, *lake);
   });
@@ -376,7 +378,9 @@ absl::Status SessionTransaction::DropSchema(std::string_view schema) {
 }
 
 SessionTransaction::Savepoint SessionTransaction::Mark(std::string name) const {
-  Savepoint savepoint{.name = std::move(name), .num_user_edits = user_edits_.size()};
+  Savepoint savepoint{.name = std::move(name),
+                      .num_user_edits = user_edits_.size(),
+                      .num_created_schemas = created_schemas_.size()};
   for (const auto& [schema, lake] : lakes_) {
     savepoint.lakes[schema] = lake->rows.Savepoint();
     if (lake->is_dropped) savepoint.dropped_schemas.push_back(schema);
@@ -414,6 +418,12 @@ absl::Status SessionTransaction::RollbackTo(std::string_view name) {
     return MakeError(sqlstate::kInvalidSavepoint,
                      StrCat("savepoint \"", name, "\" does not exist"));
   }
+  if (created_schemas_.size() > savepoint->num_created_schemas) {
+    return MakeError(
+        sqlstate::kFeatureNotSupported,
+        StrCat("ROLLBACK TO cannot undo the creation of schema \"", created_schemas_.back(), "\""),
+        "Roll back the whole transaction, or create the schema before the savepoint.");
+  }
   Restore(*savepoint);
   savepoints_.erase(std::next(savepoint), savepoints_.end());
   return absl::OkStatus();
@@ -429,6 +439,17 @@ absl::Status SessionTransaction::Release(std::string_view name) {
   return absl::OkStatus();
 }
 
+absl::Status SessionTransaction::AdmitNewLake(const LakeTransaction& lake) const {
+  VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfNewLake(lake.rows));
+  if (data_path.empty()) return absl::OkStatus();
+  if (CorrectsCommits(guard_)) {
+    VARVE_RETURN_IF_ERROR(CheckIsNoSecondLake(*database_, *lake.lake, data_path));
+  }
+  if (options_.worker_program.empty()) return absl::OkStatus();
+  return PrepareNewDataPath(data_path,
+                            options_.is_remote ? MissingFolder::kRefuse : MissingFolder::kCreate);
+}
+
 absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake,
                                                  ClientFileChecks* files) const {
   PendingCommit pending{.guard = guard_, .statements = &lake->protected_rows, .warn = lake->warn};
@@ -442,13 +463,13 @@ absl::Status SessionTransaction::PrepareToCommit(LakeTransaction* lake,
   }
   pending.client = client_;
   pending.files = files;
-  pending.claims_data_path = files != nullptr && options_.writes_files;
+  pending.claims_data_path = files != nullptr && !options_.worker_program.empty();
   pending.retired_ids = database_->retired_ids();
   if (is_restoring_) {
     VARVE_ASSIGN_OR_RETURN(const bool is_piece, FillsRestoredLake(*lake));
     if (is_piece) pending.origin = CommitOrigin::kDump;
-  } else if (CorrectsCommits(guard_)) {
-    VARVE_RETURN_IF_ERROR(CheckIsNoSecondLake(*database_, *lake->lake, lake->rows));
+  } else {
+    VARVE_RETURN_IF_ERROR(AdmitNewLake(*lake));
   }
   if (caller_ != nullptr && !caller_->user.empty()) {
     pending.permitted = &lake->permitted;
@@ -503,9 +524,8 @@ absl::Status SessionTransaction::Commit(const std::function<void()>& wake) {
     };
     CommitFiles files(lake->catalog.get(),
                       {.worker_program = options_.worker_program,
-                       .writes_files = options_.writes_files,
-                       .keep_turn = [&changed] { RenewTurnToCommit(*changed); },
-                       .warn = changed->warn});
+                       .writes_delete_files = options_.writes_delete_files,
+                       .keep_turn = [&changed] { RenewTurnToCommit(*changed); }});
     if (const absl::Status status = PrepareToCommit(changed.get(), &files); !status.ok()) {
       return error_of(status);
     }

@@ -64,8 +64,10 @@ class SessionTransaction {
     std::function<void(std::string_view message)> warn = nullptr;
     SessionLocks* locks = nullptr;  // outlives the transaction; null: it takes none
     ClientBases retried;            // of the transaction before, if that lost a race for a snapshot
-    std::string worker_program;     // as in SessionOptions
-    bool writes_files = false;      // with that program; so the server has credentials
+    // These three are as in SessionOptions.
+    std::string worker_program;
+    bool writes_delete_files = false;
+    bool is_remote = false;
     DataPathReads* data_path_reads = nullptr;  // outlives the transaction; may be null
   };
   SessionTransaction(std::shared_ptr<Database> database, const Options& options);
@@ -153,12 +155,14 @@ class SessionTransaction {
     std::map<std::string, uint64_t, std::less<>> lakes;  // by schema
     std::vector<std::string> dropped_schemas;
     size_t num_user_edits = 0;
+    size_t num_created_schemas = 0;
   };
   Savepoint Mark(std::string name) const;
   void Restore(const Savepoint& savepoint);
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
   void NoteReads(const PgQuery__Node* statement);
   // Runs the commit pipeline on the changes in a lake.
+  absl::Status AdmitNewLake(const LakeTransaction& lake) const;
   absl::Status PrepareToCommit(LakeTransaction* lake, ClientFileChecks* files = nullptr) const;
   // Of a schema that it has created, ahead of the commit that decides.
   absl::Status CommitEarly(LakeTransaction* lake);

@@ -10,6 +10,8 @@
 #include "catalog/change_feed.h"
 #include "catalog/commit_view.h"
 #include "catalog/relation_edits.h"
+#include "lake/commit/index_check.h"
+#include "sql/transaction/index_enforcement.h"
 #include "sql/transaction/lake_definitions.h"
 #include "sql/values/sql_error.h"
 
@@ -156,12 +158,14 @@ bool IsAffected(const CommitView& commit, const StoredUniqueIndex& index) {
          (index.defined_at == 0 || commit.Changes(relation->id));
 }
 
+// A `first_base` of 0 says that no statement has checked the commit's rows.
 absl::Status CheckIndexesAtCommit(const CommitView& commit, Csn first_base) {
   if (commit.before()->csn == first_base) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(std::vector<StoredUniqueIndex> indexes, ReadUniqueIndexes(commit));
   for (const RelationRef& relation : commit.ChangedRelations()) {
     if (std::optional<UniqueIndexDefinition> implicit = ImplicitIndexOf(*relation)) {
-      indexes.push_back({.definition = *std::move(implicit), .defined_at = first_base});
+      indexes.push_back(
+          {.definition = *std::move(implicit), .defined_at = std::max<Csn>(first_base, 1)});
     }
   }
   for (const StoredUniqueIndex& stored : indexes) {
@@ -345,6 +349,10 @@ absl::Status CheckExistingRows(const RowTransaction& rows, const UniqueIndex& in
                         .constraint = name}
             .ToStatus();
       });
+}
+
+void EnforceUniqueIndexesInAllCommits() {
+  check_unique_indexes = [](const CommitView& commit) { return CheckIndexesAtCommit(commit, 0); };
 }
 
 absl::Status CheckUniqueKeysAtCommit(RowTransaction* rows, Csn first_base) {

@@ -50,8 +50,12 @@ class DoubtTest(LakeTest):
         self.files.mkdir(parents=True)
         self.must("init", "--ducklake-version=1.0", f"--data-path={self.folder}/data/", self.catalog)
 
-    def start(self, *flags):
-        self.server = self.serve(self.catalog, *flags)
+    def serve(self, *flags, retracts=False):
+        """Most tests look at a commit between its loss and its retraction, so they retract by hand."""
+        return super().serve(*flags, *[] if retracts else ["--noretract-abandoned"])
+
+    def start(self, *flags, **options):
+        self.server = self.serve(self.catalog, *flags, **options)
         for change in (CREATE, INSERT):
             self.commit(change).close()
 
@@ -109,7 +113,7 @@ class DoubtTest(LakeTest):
 
 class LostAnswerTest(DoubtTest):
     def test_a_running_server_retracts(self):
-        self.start("--retract-abandoned")
+        self.start(retracts=True)
         self.abandon(OVERWRITE)
         self.await_true(lambda: self.live_files() == [20])
         self.must("verify", "--files", self.catalog)
@@ -119,7 +123,7 @@ class LostAnswerTest(DoubtTest):
         self.catalog = f"--catalog={self.folder / 'adopted'}"
         self.must("checkpoint", "restore", str(self.folder / "backup"), f"--to={self.folder / 'adopted'}")
         self.must("adopt", self.catalog)
-        self.start("--retract-abandoned")
+        self.start(retracts=True)
         earlier = self.live_files()
         now = f"{time.time_ns() // 1_000_000:012x}"
         path = self.files / f"ducklake-{now[:8]}-{now[8:]}-7000-8000-000000000000.parquet"
@@ -133,7 +137,7 @@ class LostAnswerTest(DoubtTest):
         self.assertEqual(self.live_files(), [*earlier, (doubtful + 1) * 10], self.server.log())
 
     def test_nobody_reads_deletes_that_are_retracted(self):
-        self.start("--retract-abandoned")
+        self.start(retracts=True)
         files = "SELECT data_file_id FROM ducklake_data_file WHERE end_snapshot IS NULL AND table_id = "
         writer, reader = self.commit(OVERWRITE), self.connect().cursor()
         reader.execute(f"{BEGIN}; {files} 7")
@@ -146,7 +150,7 @@ class LostAnswerTest(DoubtTest):
         self.assertEqual(reader.fetchall(), [(20,)])
 
     def test_the_only_file_of_a_lake_is_missed(self):
-        self.server = self.serve(self.catalog, "--retract-abandoned")
+        self.server = self.serve(self.catalog, retracts=True)
         self.commit(CREATE).close()
         self.abandon()
         self.await_true(lambda: self.live_files() == [])
@@ -219,7 +223,7 @@ class LostAnswerTest(DoubtTest):
         self.start()
         self.abandon()
         self.await_true(self.advice)
-        self.must("restore", "unique_visitors", f"--to={DOUBTFUL - 1}", self.catalog)
+        self.must("restore", "unique_visitors", f"--to={DOUBTFUL - 1}", "--metadata-only", self.catalog)
         self.assertEqual(self.live_files(), [20])
         self.must("abandoned", self.catalog)
         self.must("branch", "create", "new", self.catalog)
@@ -290,19 +294,19 @@ class NewWriterTest(DoubtTest):
         self.assert_dependent_is_refused()
 
     def test_a_commit_whose_folder_is_missing_is_not_retracted(self):
-        self.start("--retract-abandoned")
+        self.start(retracts=True)
         connection = self.commit(Change("inserted_into_table:1", INSERT_SQL.replace("'ducklake-", "'away/ducklake-")))
         self.cut(connection)
         self.assertIn("put the files back", self.await_true(self.advice)[0])
         self.assertEqual(self.live_files(), [20, 30])
 
     def test_a_commit_stays_in_doubt_after_a_second_failover(self):
-        flags = f"--store=file:{self.folder}/store", "--retract-abandoned"
-        self.start(*flags)
+        store = f"--store=file:{self.folder}/store"
+        self.start(store, retracts=True)
         self.commit(INSERT)
         for name in "second", "third":
             self.server.kill()
-            self.server = self.serve(f"--catalog={self.folder}/{name}", "--follow", *flags)
+            self.server = self.serve(f"--catalog={self.folder}/{name}", "--follow", store, retracts=True)
             self.must("promote", self.server.flag)
             self.await_true(lambda: any(b"settled" in entry.read_bytes() for entry in self.folder.glob("store/log/0*")))
         self.file(DOUBTFUL).unlink()
@@ -328,18 +332,18 @@ class NewWriterTest(DoubtTest):
             self.commit(INSERT).close()
         self.server.kill()
         self.assertIn(f"varve retract {DOUBTFUL} ", varve("doctor", self.catalog).stdout)
-        self.server = self.serve(self.catalog, "--retract-abandoned")
+        self.server = self.serve(self.catalog, retracts=True)
         self.await_true(lambda: 30 not in self.live_files())
 
 
 class BranchTest(DoubtTest):
-    def start_branch(self, *flags):
-        self.start(*flags)
+    def start_branch(self, *flags, **options):
+        self.start(*flags, **options)
         self.must("branch", "create", "load", self.server.flag)
         self.database = "lake@load"
 
     def test_a_running_server_retracts(self):
-        self.start_branch("--retract-abandoned")
+        self.start_branch(retracts=True)
         self.abandon(OVERWRITE)
         self.await_true(lambda: self.live_files() == [20])
         self.must("verify", "--files", "--ref=load", self.catalog)
@@ -388,15 +392,15 @@ class BranchTest(DoubtTest):
         self.assertEqual([line.partition(",")[0] for line in listed], ["4"])
 
     def test_a_new_writer_retracts_no_commit_that_was_answered(self):
-        flags = f"--store=file:{self.folder}/store", "--retract-abandoned"
-        self.start_branch(*flags)
+        store = f"--store=file:{self.folder}/store"
+        self.start_branch(store, retracts=True)
         for self.database in "lake@load", "lake":
             self.commit(INSERT).cursor().execute("SELECT 1")
         self.await_true(lambda: 2 <= sum(entry.read_bytes().count(f"settled {DOUBTFUL}".encode())
                                          for entry in self.folder.glob("store/log/0*")))
         self.server.kill()
         self.file(DOUBTFUL).unlink()
-        self.server = self.serve(f"--catalog={self.folder}/follower", "--follow", *flags)
+        self.server = self.serve(f"--catalog={self.folder}/follower", "--follow", store, retracts=True)
         self.must("promote", self.server.flag)
         self.await_true(lambda: self.server.log().count("nothing shows that its client gave it up") >= 2)
         for self.database in "lake@load", "lake":
@@ -408,7 +412,7 @@ class BranchTest(DoubtTest):
         self.commit(OVERWRITE)
         self.server.kill()
         self.file(DOUBTFUL).unlink()
-        self.server = self.serve(f"--catalog={self.folder}/follower", store, "--follow", "--retract-abandoned")
+        self.server = self.serve(f"--catalog={self.folder}/follower", store, "--follow", retracts=True)
         self.must("promote", self.server.flag)
         self.await_true(lambda: self.server.sql("SELECT head FROM varve.refs") == [(DOUBTFUL + 1,)])
         self.assertEqual(self.live_files(), [20])

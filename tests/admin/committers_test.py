@@ -44,7 +44,8 @@ class CommitterTest(RefTest):
         commit(server, "ana", DROP)
         self.call(server, "UPDATE ducklake_snapshot_changes SET author = 'ben' WHERE snapshot_id = 3")
         self.call(server, "UPDATE ducklake_snapshot SET snapshot_time = snapshot_time WHERE snapshot_id = 3")
-        self.assertEqual(server.api("lake/undrop", {"name": "unique_visitors"}, user="ben")[0], 200)
+        undrop = {"name": "unique_visitors", "metadata_only": True}
+        self.assertEqual(server.api("lake/undrop", undrop, user="ben")[0], 200)
         self.assertEqual(self.committers(server), {0: None, 1: ANA, 2: BEN, 3: ANA, 4: BEN})
 
     def test_a_command_on_the_directory_is_recorded_with_its_unix_user(self):
@@ -82,7 +83,7 @@ class CommitterTest(RefTest):
         commit(server, "ana", insert(3), "b")
         self.assertEqual(self.committers(server, "b"), before | {3: BEN, 4: ANA})
         self.assertEqual(self.committers(server), before | {3: ANA})
-        self.call(server, "CALL varve.merge('b')")
+        self.call(server, "CALL varve.merge('b', strict => false)")
         self.assertEqual(self.committers(server), before | {3: ANA, 4: BEN, 5: ANA})
         self.assertEqual(server.sql("SELECT actor FROM varve.audit WHERE action = 'merge branch'"),
                          [("admin@127.0.0.1",)])

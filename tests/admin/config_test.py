@@ -88,7 +88,7 @@ class ConfigTest(OperationTest):
             self.assertEqual(self.check(text).stderr, "")
 
     def test_sighup_applies_what_can_change_and_names_the_rest(self):
-        self.file.write_text("lakes = 'lakes'\nlisten = '127.0.0.1:1'")
+        self.file.write_text("lakes = 'lakes'\nlisten = '127.0.0.1:1'\ncreate_on_login = true")
         server = self.serve(f"--config={self.file}")
 
         def reload(text, message):
@@ -101,7 +101,7 @@ class ConfigTest(OperationTest):
         self.assertEqual(server.sql("SELECT 1", lake="first"), [(1,)])
         reload("create_on_login = false\nworkers = 2", "need a restart: workers\n")
         self.assertRaisesRegex(psycopg2.OperationalError, "does not exist", server.sql, "SELECT 1", lake="second")
-        reload("slow_ms = 1", "applied: create_on_login, slow_ms\n")
+        reload("create_on_login = true\nslow_ms = 1", "applied: create_on_login, slow_ms\n")
         server.sql("SELECT sum(i) FROM generate_series(1, 3000000) i", lake="second")
         wait(lambda: " ms: SELECT sum" in server.log())
 

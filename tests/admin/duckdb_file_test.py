@@ -14,7 +14,7 @@ class DuckDbFile(LakeTest):
     def test_a_file_of_duckdb_2_with_lakes_in_other_schemas(self):
         old, new = self.folder / "old.db", self.folder / "new.db"
         self.must("export", f"--catalog={self.sample}", "--history", f"--to=duckdb:{old}")
-        self.must("import", f"--from=duckdb:{old}", f"--catalog={self.folder}/expected")
+        self.must("import", "--keep-anomalies", f"--from=duckdb:{old}", f"--catalog={self.folder}/expected")
         expected = self.contents(self.folder / "expected")
 
         def in_duckdb_2(script):
@@ -30,14 +30,14 @@ class DuckDbFile(LakeTest):
         tables = [name.removesuffix(".csv") for name in expected] + ["varve_declared_types"]
         in_duckdb_2("""CREATE SCHEMA n."it's";"""
                     + ";".join(f"""CREATE TABLE n."it's".{table} AS FROM o.{table}""" for table in tables))
-        self.must("import", f"--from=duckdb:{new}", f"--catalog={self.folder}/found")
+        self.must("import", "--keep-anomalies", f"--from=duckdb:{new}", f"--catalog={self.folder}/found")
         self.assertEqual(self.contents(self.folder / "found"), expected)
         self.assertIn("set VARVE_DUCKDB_LIBRARY", refusal("", VARVE_DUCKDB_LIBRARY=str(LIBRARIES / "libduckdb.so")))
 
         in_duckdb_2("CREATE SCHEMA n.b; CREATE TABLE n.b.ducklake_metadata (key VARCHAR, value VARCHAR)")
         self.assertIn("has several lakes; name one with duckdb:FILE?schema=NAME, of: b, it's", refusal(""))
         self.assertIn("has no lake in schema c", refusal("?schema=c"))
-        self.must("import", f"--from=duckdb:{new}?schema=it's", f"--catalog={self.folder}/named")
+        self.must("import", "--keep-anomalies", f"--from=duckdb:{new}?schema=it's", f"--catalog={self.folder}/named")
 
 
 if __name__ == "__main__":

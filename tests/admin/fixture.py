@@ -17,7 +17,7 @@ import psycopg2
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT))
-from tests.switches import program_for  # noqa: E402
+from tests.switches import merging_rows, program_for  # noqa: E402
 
 VARVE = os.path.abspath(os.environ["VARVE"])
 PASSWORD = "secret"
@@ -26,15 +26,16 @@ PASSWORD = "secret"
 def varve(*words, environment=None, program=VARVE, **options):
     """Runs a command, with the password on standard input."""
     environment = os.environ | (environment or {})
-    return subprocess.run([program_for(program, environment), *map(str, words)], input=PASSWORD + "\n",
+    return subprocess.run([program_for(program, environment), *merging_rows(words)], input=PASSWORD + "\n",
                           capture_output=True, text=True, env=environment, **options)
 
 
 class Server:
     def __init__(self, *flags):
         self._log = tempfile.NamedTemporaryFile("w")
+        creation = ["--create-on-login" for flag in flags if flag.startswith("--lakes=")]
         self.process = subprocess.Popen(
-            [program_for(VARVE), "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *flags],
+            [program_for(VARVE), "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *creation, *flags],
             stdout=subprocess.PIPE, stderr=self._log, text=True)
         ready = self.process.stdout.readline()
         self.startup_log = self.log()
@@ -89,7 +90,8 @@ class LakeTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.sample = Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "sample"
-        cls.must("import", f"--from=csv:{ROOT}/golden/data/ducklake-small", f"--catalog={cls.sample}")
+        cls.must("import", f"--from=csv:{ROOT}/golden/data/ducklake-small", f"--catalog={cls.sample}",
+                 "--keep-anomalies")
 
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -102,6 +104,12 @@ class LakeTest(unittest.TestCase):
 
     def lake(self, path="catalog"):
         return shutil.copytree(self.sample, self.folder / path)
+
+    def owned_lake(self, path="catalog"):
+        """A copy whose files may be deleted. The sample has none, so its server should be catalog-only."""
+        lake = self.lake(path)
+        self.must("adopt", "--allow-missing-files", f"--catalog={lake}")
+        return lake
 
     def serve(self, *flags):
         server = Server(*flags)

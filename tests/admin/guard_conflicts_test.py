@@ -362,7 +362,7 @@ class GuardTest(LakeTest):
 
     def test_a_native_commit_is_a_rival(self):
         self.start()
-        self.must("restore", "main.unique_visitors", "--to=1", self.catalog)
+        self.must("restore", "main.unique_visitors", "--to=1", "--metadata-only", self.catalog)
         self.assert_refused(delete_inline(21) + insert(), "same-file")
 
     def test_rivals_are_known_after_a_crash(self):

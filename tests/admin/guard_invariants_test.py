@@ -7,6 +7,7 @@ import re
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import psycopg2
 from fixture import LakeTest, varve
@@ -246,7 +247,8 @@ class GuardedLakeTest(LakeTest):
     def setUpClass(cls):
         cls.sample = Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "sample"
         cls.must("init", "--ducklake-version=1.0", "--data-path=data/", f"--catalog={cls.sample}")
-        cls.must("sql", f"--catalog={cls.sample}", "-c", "".join(f"BEGIN; {step} COMMIT;" for step in HISTORY))
+        cls.must("sql", f"--catalog={cls.sample}", "-c", "".join(f"BEGIN; {step} COMMIT;" for step in HISTORY),
+                 environment={"VARVE_TEST_DISABLE_STEP": "row-id-ranges"})  # so that the row ids have no gaps
 
     server = None
 
@@ -254,7 +256,7 @@ class GuardedLakeTest(LakeTest):
         if self.server:
             self.server.kill()
         self.catalog = f"--catalog={self.lake(Path(tempfile.mkdtemp(dir=self.folder)) / 'lake')}"
-        self.server = self.serve(self.catalog)
+        self.server = self.serve(self.catalog, "--catalog-only")
 
     def commit(self, sql, guard="refuse"):
         """The rule that refuses the statements, or None."""
@@ -299,7 +301,9 @@ class InvariantsTest(GuardedLakeTest):
                     self.start()
                     self.assertIsNone(self.commit(sql))
                     self.assertEqual(self.errors(), set())
-                    self.start()
+                    # This correction of a sorted table runs in every mode of the guard.
+                    with mock.patch.dict(os.environ, VARVE_TEST_DISABLE_STEP="row-id-ranges"):
+                        self.start()
                     self.commit(sql, guard="log")
                     self.assertEqual(self.server.sql("SELECT rule FROM varve.guard"), [(rule,)])
 
@@ -318,6 +322,7 @@ class InvariantsTest(GuardedLakeTest):
 
     def test_an_expiry_takes_along_a_delete_file_that_has_outlived_its_data_file(self):
         self.start()
+        self.must("adopt", "--allow-missing-files", self.catalog)
         self.assertIsNone(self.commit(snapshot("deleted_from_table:2") + end("data_file", "data_file_id = 2")))
         expiry = erase("snapshot", "snapshot_id < 5") + erase("snapshot_changes", "snapshot_id < 5")
         self.assertIsNone(self.commit(expiry + erase("data_file", "data_file_id = 2")))

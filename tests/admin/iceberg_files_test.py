@@ -150,7 +150,7 @@ class BucketTest(IcebergTest):
         self.assertIn(self.load()["metadata-location"].removeprefix("s3://bucket/"), self.cloud.objects)
         self.restart_with(*SweepTest.flags)
         self.must("restore", "--all", "--to=0", self.flag)
-        wait(lambda: set(self.cloud.objects) == {"lake/_varve_owner"})
+        wait(lambda: all(name.startswith("lake/_varve_owner") for name in list(self.cloud.objects)))
 
 
 if __name__ == "__main__":

@@ -28,11 +28,7 @@ def basic(user, password=PASSWORD):
 
 
 class IcebergTest(MaintenanceTest):
-    flags = (reader.SERVE_FLAG, "--write-delete-files")
-
-    def setUp(self):
-        super().setUp()
-        (self.folder / "data").mkdir()
+    flags = (reader.SERVE_FLAG,)
 
     def connect(self):
         return http.client.HTTPConnection(urlsplit(reader.catalog_uri(self.server)).netloc)

@@ -359,12 +359,17 @@ class FaultTest(FleetTest):
         self.assertEqual(server.sql("DROP DATABASE x WITH (FORCE)", lake="y"), [])
         self.assertEqual([file.read_text() for file in files], ["rows"] * 3)
 
+    def commit_detached(self, catalog):
+        server = self.serve(f"--catalog={catalog}", "--detach")
+        self.assertEqual(server.sql("INSERT INTO t VALUES (2)"), [])
+        server.stop()
+
     def test_a_detached_copy_does_not_bring_a_dropped_lake_back(self):
         first, second = self.replica("a"), self.replica("b")
         self.fill(first, "x", "y")
         wait(lambda: "x" in self.names(second) and second.sql("SELECT n FROM t", lake="x") == [(1,)])
         second.stop()
-        self.must("sql", "-c", "INSERT INTO t VALUES (2)", f"--catalog={self.folder}/b/x")
+        self.commit_detached(self.folder / "b/x")
         second = self.replica("b")
         self.assertEqual(varve("doctor", f"--catalog={self.folder}/b/x").returncode, 1)
         second.stop()
@@ -377,7 +382,7 @@ class FaultTest(FleetTest):
         writer = self.replica("a")
         self.fill(writer, "x", "y")
         self.replica("b").stop()
-        self.must("sql", "-c", "INSERT INTO t VALUES (2)", f"--catalog={self.folder}/b/x")
+        self.commit_detached(self.folder / "b/x")
         self.assertEqual(writer.sql("DROP DATABASE x WITH (FORCE)", lake="y"), [])
         self.fill(writer, "x")
         self.assertEqual(self.numbers(self.replica("b"), "x"), [1])
@@ -536,7 +541,7 @@ class FaultTest(FleetTest):
         server.sql("CREATE SCHEMA s", lake="x")
         server.sql("CREATE TABLE s.t (n int); INSERT INTO s.t VALUES (7)", lake="x")
         for name, path in ("public", "a/x"), ("s", "a/x/schemas/1.s"):
-            self.must("checkpoint", "create", self.folder / name, f"--catalog={self.folder / path}")
+            self.must("checkpoint", "create", self.folder / name, "--hold=none", f"--catalog={self.folder / path}")
         self.assertEqual(server.sql("DROP DATABASE x WITH (FORCE)", lake="other"), [])
         printed = varve("checkpoint", "restore", self.folder / "public", f"--to={self.url}/x").stderr
         refused = varve("checkpoint", "restore", self.folder / "s", f"--to={self.url}/x/schemas/1.s")
@@ -569,13 +574,12 @@ class FaultTest(FleetTest):
         self.assertEqual(server.sql("CREATE DATABASE x", lake="postgres"), "42P04")
         self.assertEqual(server.sql("SELECT count(*) FROM ducklake_snapshot", lake="x"), [(1,)])
 
-    def test_a_server_without_the_store_warns_that_its_lakes_leave_their_logs(self):
+    def test_a_server_without_the_store_starts_only_if_it_is_to_detach(self):
         server = self.replica("a")
         self.fill(server, "x")
         server.stop()
-        server = self.local()
-        self.assertEqual(self.numbers(server, "x"), [1])
-        self.assertIn("commits here are not replicated", server.log())
+        self.assertRaisesRegex(ChildProcessError, "--detach", self.local)
+        self.assertEqual(self.numbers(self.local("--detach"), "x"), [1])
 
     def test_a_lake_that_cannot_be_opened_is_a_fault_of_its_own_until_it_is_repaired(self):
         server = self.local()
@@ -646,7 +650,7 @@ class DropTest(FleetTest):
         self.fill(server, "x")
         self.assertEqual(server.sql("CREATE SCHEMA s; CREATE TABLE s.t (n int)", lake="x"), [])
         schemas = self.folder / "a/x/schemas"
-        self.must("checkpoint", "create", self.folder / "backup", f"--catalog={schemas}/1.s")
+        self.must("checkpoint", "create", self.folder / "backup", "--hold=none", f"--catalog={schemas}/1.s")
         self.assertEqual(server.sql("DROP SCHEMA s CASCADE", lake="x"), [])
         server.stop()
         self.assertEqual(list(schemas.glob("1.s*")), [])

@@ -66,8 +66,9 @@ class LargeDropTest(LakeTest):
     def setUp(self):
         super().setUp()
         self.flags = {name: f"--catalog={self.folder / name}" for name in ("ranges", "rows")}
-        self.must("init", self.flags["rows"], f"--data-path={self.folder}/data/")
+        self.must("init", self.flags["rows"], f"--data-path={self.folder}/elsewhere/data/")
         shutil.copytree(self.folder / "rows", self.folder / "ranges")
+        self.run_on_both("adopt")
         self.servers = {}
         self.start("ranges")
         self.start("rows", VARVE_TEST_LARGE_CHANGE=str(10 * FILES))
@@ -75,7 +76,7 @@ class LargeDropTest(LakeTest):
 
     def start(self, name, **environment):
         with mock.patch.dict(os.environ, environment):
-            self.servers[name] = self.serve(self.flags[name])
+            self.servers[name] = self.serve(self.flags[name], "--catalog-only")
 
     def sql(self, name, statements):
         with self.servers[name].cursor() as cursor:
@@ -163,7 +164,7 @@ class LargeDropTest(LakeTest):
 
     def test_an_undrop_between_steps(self):
         self.kill_after(2)
-        self.run_on_both("undrop", "big")
+        self.run_on_both("undrop", "big", "--metadata-only")
         self.assert_same_lakes()
 
     def test_refs_from_before_and_between_steps(self):

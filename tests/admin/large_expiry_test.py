@@ -72,9 +72,9 @@ class BothPathsTest(LakeTest):
         return {(finding["rule"], finding["key"]) for finding in map(json.loads, lines)}
 
     def test_random_snapshots_of_the_sample(self):
-        plain = self.serve(f"--catalog={self.lake('plain')}")
+        plain = self.serve(f"--catalog={self.owned_lake('plain')}", "--catalog-only")
         with mock.patch.dict(os.environ, VARVE_TEST_LARGE_CHANGE="0"):
-            large = self.serve(f"--catalog={self.lake('large')}")
+            large = self.serve(f"--catalog={self.owned_lake('large')}", "--catalog-only")
         *snapshots, _ = (s for s, in plain.sql("SELECT snapshot_id FROM ducklake_snapshot ORDER BY 1"))
         random.Random(SEED).shuffle(snapshots)
         deleted = {plain: 0, large: 0}

@@ -26,7 +26,7 @@ APPLY = "SELECT outcome, action FROM varve.maintenance_apply()"
 
 
 class MaintenanceTest(PastTest):
-    flags = ("--write-delete-files",)
+    flags = ()
     client_class = ParquetClient
 
     def start(self, contents=None):
@@ -100,7 +100,7 @@ class FirstDeletesTest(MaintenanceTest):
         self.assertEqual(self.apply(), [])
 
     def test_first_deletes_that_were_committed_as_sent_get_their_snapshot_in_the_next_round(self):
-        self.restart_with("--write-delete-files", "--guard=log")
+        self.restart_with("--guard=log")
         self.insert_files(2, 20)
         self.apply()
         self.must("branch", "create", "load", self.flag)

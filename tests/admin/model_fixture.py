@@ -12,6 +12,11 @@ def rows_of(*values, column=1):
     return [{1: 0, column: value} for value in values]
 
 
+def without_reading(words):
+    """The model's files are no Parquet, so an undo must go by metadata."""
+    return [*words, *["--metadata-only"] * (words[0] in ("restore", "undrop"))]
+
+
 class ModelLakeTest(LakeTest):
     ducklake_version = "1.0"  # which DuckDB 1.5 can attach
 
@@ -35,7 +40,7 @@ class ModelLakeTest(LakeTest):
         return Client(self.enterContext(self.server.cursor(lake=database)), self.storage)
 
     def run_command(self, *words):
-        return self.must(*words, self.catalog)
+        return self.must(*without_reading(words), self.catalog)
 
     def errors(self):
         findings = map(json.loads, varve("verify", "--format=json", self.catalog).stdout.splitlines())

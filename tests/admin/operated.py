@@ -58,8 +58,9 @@ class OperatedServer(Server):
     """Logs to a pipe, which no limit on files affects. `prefix` is a command that starts the program."""
 
     def __init__(self, *flags, prefix=()):
+        creation = ["--create-on-login" for flag in flags if flag.startswith("--lakes=")]
         self.process = subprocess.Popen(
-            [*prefix, VARVE, "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *flags],
+            [*prefix, VARVE, "serve", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", *creation, *flags],
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self._logged, self._reading = bytearray(), threading.Lock()
         os.set_blocking(self.process.stderr.fileno(), False)

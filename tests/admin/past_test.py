@@ -133,7 +133,7 @@ class DeleteFileTest(PastTest):
         first, second, third = (self.do("delete", [value], "puffin") for value in range(3))
         self.must("retract", third, self.flag)
         self.assertEqual(self.client.read(), self.rows[second])
-        self.must("restore", "main.t", f"--to={first}", self.flag)
+        self.must("restore", "main.t", f"--to={first}", "--metadata-only", self.flag)
         self.assertEqual(self.client.read(), self.rows[first])
         self.assertEqual(self.client.read(second), self.rows[second])
 

@@ -32,7 +32,7 @@ class RefTest(LakeTest):
 
     def setUp(self):
         super().setUp()
-        self.server = self.serve(self.served(), "--default-role=none")
+        self.server = self.serve(self.served(), "--default-role=none", "--catalog-only")
         self.admin(f"CREATE USER admin SUPERUSER PASSWORD '{PASSWORD}'; CREATE USER ci PASSWORD '{PASSWORD}'")
         for name in ("ci/1", "cj/2"):
             self.admin(f"CALL varve.create_branch('{name}')")
@@ -188,6 +188,7 @@ class ConfinementTest(RefTest):
             self.assertEqual(["cj/2" in str(error) for error in errors], [is_told] * 3)
 
     def test_keeper_rows_need_the_right_to_read_main(self):
+        self.admin("CALL varve.adopt(allow_missing_files => true)")
         self.admin('GRANT writer ON DATABASE "lake@ci/*" TO ci')
         self.assertEqual(self.ci(KEEPER_ROWS, "ci/1"), DENIED)
         self.assertIsInstance(self.ci("TABLE ducklake_delete_file", "ci/1"), list)

@@ -47,7 +47,8 @@ class RefTest(LakeTest):
         super().setUp()
         self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.folder / "cache")))
         self.url = f"file:{self.folder}/store"
-        self.must("init", "--ducklake-version=1.0", f"--data-path={self.folder}/data/", self.catalog("writer"))
+        # The tests write no data files, so the data path lies where no command sees it.
+        self.must("init", f"--data-path={self.folder}/elsewhere/data/", self.catalog("writer"))
 
     def catalog(self, name):
         return f"--catalog={self.folder / name}"

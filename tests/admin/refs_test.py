@@ -57,7 +57,8 @@ class RefsTest(LakeTest):
                 route("tag_create", "q3", "create_tag")
                 self.assertEqual(self.refs(), [("ci/1", "branch", head), ("load", "branch", head), ("q3", "tag", head)])
                 other_state = HEAD if (head - HEAD) % 2 else 90
-                self.must("restore", "sales.customers", f"--to={other_state}", "--ref=load", self.flag)
+                self.must("restore", "sales.customers", f"--to={other_state}", "--ref=load", "--metadata-only",
+                          self.flag)
                 self.assertEqual((self.head(), self.head("lake@load")), (head, head + 1))
                 route("branch_diff", "load", "branch_diff")
                 route("merge", "load", "merge")
@@ -130,7 +131,7 @@ class RefsTest(LakeTest):
         self.start()
         self.must("undrop", "gone.t", self.flag)
         self.must("branch", "create", "b", self.flag)
-        commands = [("retract", HEAD + 1), ("relocate", "/moved/"), ("migrate", "--to=1.1")]
+        commands = [("retract", HEAD + 1), ["relocate", "/moved/", "--skip-check"], ("migrate", "--to=1.1")]
         for command in commands:
             self.refused(11, "branch 'b'", *command, self.flag)
         self.assertEqual(self.server.api("lake/relocate", {"data_path": "/moved/"})[0], 409)
@@ -145,10 +146,10 @@ class RefsTest(LakeTest):
 
     def test_operations_of_the_lake_are_refused_on_a_ref(self):
         self.start()
-        self.server.sql("CALL varve.restore('sales.customers', to_snapshot => 90);"
+        self.server.sql("CALL varve.restore('sales.customers', to_snapshot => 90, metadata_only => true);"
                         "CALL varve.create_branch('ci/1'); CALL varve.create_tag('t')")
         for command in ("pin p", "gc apply --keep-last=1", "excise apply", "expire 40", "heal", "flush", "compact",
-                        "migrate", "relocate /moved/"):
+                        "migrate --to=1.1", "relocate /moved/"):
             self.refused(11, "on branch 'ci/1'", *command.split(), f"{self.server.flag}/lake@ci/1")
         self.refused(8, "applies to the whole lake", "stats", f"{self.server.flag}/lake@ci/1")
         self.assertEqual(self.server.sql("CALL varve.pin('p')", lake="lake@ci/1"), "55000")

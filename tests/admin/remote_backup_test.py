@@ -39,9 +39,9 @@ class ContentsTest(RefTest):
         self.make_refs(server)
         self.must("pin", "monday", "--for=7d", server.flag)
         remote, local = self.folder / "new/remote", self.folder / "local"
-        done = back_up(remote, server.flag)
+        done = back_up(remote, server.flag, "--hold=none")
         self.assertRegex(done.stderr, r"^made a checkpoint of 127.0.0.1:\d+ at .*snapshot 4; 0 B linked, .* copied\n$")
-        self.must("checkpoint", "create", local, self.catalog("writer"))
+        self.must("checkpoint", "create", local, "--hold=none", self.catalog("writer"))
         self.assertEqual(os.listdir(remote.parent), ["remote"])
         self.assertEqual(names_in(remote), names_in(local))
         self.assertEqual({path.stat().st_nlink for path in remote.rglob("*") if path.is_file()}, {1})
@@ -64,7 +64,7 @@ class ContentsTest(RefTest):
                 (acknowledged,), = server.sql("SELECT max(id) FROM varve.snapshots")
                 backup = self.folder / f"backup{number}"
                 writing = pool.submit(write)
-                done = back_up(backup, server.flag)
+                done = back_up(backup, server.flag, "--hold=none")
                 writing.result()
                 self.assertEqual((done.returncode, done.stderr.count("\n")), (0, 1), done.stderr)
                 self.assertGreaterEqual(self.listed("log", "id", backup)[0], acknowledged)
@@ -76,7 +76,7 @@ class ContentsTest(RefTest):
         follower = self.replica("follower", "--follow")
         follower.sql("CALL varve.wait_for()")
         for name, server in ("of_writer", writer), ("of_follower", follower):
-            done = back_up(self.folder / name, server.flag)
+            done = back_up(self.folder / name, server.flag, "--hold=none")
             self.assertEqual((done.returncode, done.stderr.count("\n")), (0, 1), done.stderr)
             self.assert_restores(self.folder / name, FILES)
 
@@ -200,7 +200,7 @@ class TransferTest(LakeTest):
                  "was lost": lambda data: None}
         for message, change in cases.items():
             with self.subTest(message), self.proxy(server, change) as flag:
-                done = back_up(self.folder / "backup", flag)
+                done = back_up(self.folder / "backup", flag, "--hold=none")  # a hold has a connection of its own
                 self.assertIn(message, done.stderr)
                 self.assertNotIn(done.returncode, (0, 7))
                 self.assertEqual(os.listdir(self.folder), ["catalog"])

@@ -79,7 +79,8 @@ class RequestsTest(LakeTest):
         self.assertEqual(self.audit(), [])
 
     def test_http_keeps_its_released_spellings(self):
-        _, answer = self.server.api("lake/restore", {"name": "sales.customers", "to": "90", "dry_run": "true"})
+        _, answer = self.server.api("lake/restore", {"name": "sales.customers", "to": "90", "dry_run": "true",
+                                                     "metadata_only": "true"})
         self.assertEqual(answer["rows"][0], {"relation": "ducklake_data_file", "added": "1", "ended": "1"})
         self.assertEqual(self.server.api("lake/pin", {"name": "p", "snapshot": 60})[1],
                          {"message": "'p' holds snapshot 60",

@@ -11,11 +11,13 @@ from fixture import varve
 from operated import OperationTest
 from past_test import QUEUE, PastTest
 
+RESTORE = "restore", "main.t", "--metadata-only"  # the model's files are no Parquet
+
 
 class RestoreTest(PastTest):
     def restore(self, snapshot, ref=None):
         client = self.client.on(ref)
-        self.must("restore", "main.t", f"--to={snapshot}", self.flag, *[f"--ref={ref}"] * bool(ref))
+        self.must(*RESTORE, f"--to={snapshot}", self.flag, *[f"--ref={ref}"] * bool(ref))
         self.assertEqual(self.rows.setdefault(client.head(), client.read()), self.rows[snapshot])
 
     def assert_sound(self):
@@ -79,7 +81,7 @@ class RestoreTest(PastTest):
     def test_a_snapshot_whose_files_are_gone_is_refused(self):
         self.merge_files()
         self.client.clean_up()
-        done = varve("restore", "main.t", "--to=3", self.flag)
+        done = varve(*RESTORE, "--to=3", self.flag)
         self.assertEqual(done.returncode, 11, done)
         self.assertRegex(done.stderr, "can be restored to 4 or a later one")
 
@@ -87,22 +89,23 @@ class RestoreTest(PastTest):
         OperationTest.start_s3(self)
         self.restart()
         self.merge_files()
+        queued = "scan", "files_scheduled_for_deletion", "--columns=data_file_id,path", "--format=csv", self.flag
         self.must("relocate", "s3://bucket/data/", "--skip-check", self.flag)
-        queue = self.client.query("SELECT path FROM ducklake_files_scheduled_for_deletion ORDER BY data_file_id")
+        queue = self.must(*queued)
+        first = min(queue.splitlines()[1:]).partition(",")[2]
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        opener.open(urllib.request.Request(f"{os.environ['AWS_ENDPOINT_URL']}/bucket/data/{queue[0][0]}", b"x",
+        opener.open(urllib.request.Request(f"{os.environ['AWS_ENDPOINT_URL']}/bucket/data/{first}", b"x",
                                            method="PUT")).close()
-        done = varve("restore", "main.t", "--to=3", self.flag)
+        done = varve(*RESTORE, "--to=3", self.flag)
         self.assertEqual(done.returncode, 11, done)
         self.assertIn("can be restored to 4", done.stderr)
-        self.assertEqual(self.client.query("SELECT path FROM ducklake_files_scheduled_for_deletion "
-                                           "ORDER BY data_file_id"), queue)
+        self.assertEqual(self.must(*queued), queue)
         self.restore(2)
 
     def test_a_clean_up_under_way_keeps_its_files(self):
         self.merge_files()
         outcome = []
-        restore = threading.Thread(target=lambda: outcome.append(varve("restore", "main.t", "--to=3", self.flag)))
+        restore = threading.Thread(target=lambda: outcome.append(varve(*RESTORE, "--to=3", self.flag)))
         with self.client.cleaning_up():
             restore.start()
             restore.join(1)

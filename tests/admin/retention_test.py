@@ -42,7 +42,7 @@ class RetentionTest(PastTest):
     def test_the_server_removes_what_a_pin_held_although_the_horizon_stays(self):
         self.do("insert", 10)
         self.must("pin", "audit", self.flag)
-        self.must("restore", "main.t", "--to=1", self.flag)
+        self.must("restore", "main.t", "--to=1", "--metadata-only", self.flag)
         self.must("gc", "apply", "--keep-last=1", self.flag)
         self.must("excise", "apply", self.flag)
         self.must("unpin", "audit", self.flag)

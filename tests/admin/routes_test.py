@@ -21,13 +21,16 @@ LAKE_STEPS = [
     ("writer", "undrop gone.t", "undrop", {"name": "gone.t"}),
     ("writer", "retract 94", "retract", {"commit": 94}),
     ("writer", "heal", "heal", {}),
-    ("writer", "restore sales.customers --to=90", "restore", {"name": "sales.customers", "to_snapshot": 90}),
-    ("writer", "restore --schema=sales --to=93", "restore_schema", {"name": "sales", "to_snapshot": 93}),
-    ("writer", "restore --all --to=96", "restore_all", {"to_snapshot": 96}),
-    ("writer", "relocate /moved/", "relocate", {"data_path": "/moved/"}),
+    ("writer", "restore sales.customers --to=90 --metadata-only", "restore",
+     {"name": "sales.customers", "to_snapshot": 90, "metadata_only": True}),
+    ("writer", "restore --schema=sales --to=93 --metadata-only", "restore_schema",
+     {"name": "sales", "to_snapshot": 93, "metadata_only": True}),
+    ("writer", "restore --all --to=96 --metadata-only", "restore_all",
+     {"to_snapshot": 96, "metadata_only": True}),
+    ("writer", "relocate /moved/ --skip-check", "relocate", {"data_path": "/moved/", "skip_check": True}),
     ("writer", "branch create load --for=1h", "branch_create", {"name": "load", "lifetime": "1h"}),
-    ("writer", "restore sales.customers --to=92 --ref=load", "restore",
-     {"name": "sales.customers", "to_snapshot": 92, "ref": "load"}),
+    ("writer", "restore sales.customers --to=92 --ref=load --metadata-only", "restore",
+     {"name": "sales.customers", "to_snapshot": 92, "ref": "load", "metadata_only": True}),
     ("reader", "branch diff load", "branch_diff", {"name": "load"}),
     ("writer", "merge load --ff-only", "merge", {"name": "load", "ff_only": True}),
     ("writer", "branch create ci/1", "branch_create", {"name": "ci/1"}),
@@ -56,7 +59,7 @@ LAKE_STEPS = [
     ("maintainer", "maintenance resume", "maintenance_resume", {}),
     ("maintainer", "why 60", "why", {"subject": 60}),
     ("admin", "adopt", "adopt", {}),
-    ("reader", "migrate --dry-run", "migrate", {"dry_run": True}),
+    ("reader", "migrate --to=1.1 --dry-run", "migrate", {"to_version": "1.1", "dry_run": True}),
     ("maintainer", "migrate --to=1.1", "migrate", {"to_version": "1.1"}),
     ("maintainer", "flush --format=csv", "flush", {}),
     ("maintainer", "compact --full --format=csv", "compact", {"full": True}),
@@ -116,7 +119,7 @@ class RoutesTest(LakeTest):
         """`call` returns whether the step was allowed, and fails on other errors."""
         catalog = self.lake("lakes/lake")
         users = shutil.copytree(self.sample, catalog.with_name(".users"))
-        server = self.serve(f"--lakes={catalog.parent}", "--write-delete-files")
+        server = self.serve(f"--lakes={catalog.parent}")
         for user, grant in GRANTS.items():
             self.assertEqual(server.sql(f"CREATE USER {user} PASSWORD '{PASSWORD}'; GRANT {grant} TO {user}"), [])
         for number, (role, *step) in enumerate(LAKE_STEPS + USER_STEPS):

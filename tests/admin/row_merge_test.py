@@ -287,11 +287,11 @@ class IdentityTest(BranchTest):
 
     def test_expect_covers_options(self):
         self.branch.delete([1])
-        (state,), = self.client.query("SELECT state FROM varve.branch_diff('b')")
+        (state,), = self.client.query("SELECT state FROM varve.branch_diff('b', strict => false)")
         self.branch.query("INSERT INTO ducklake_metadata VALUES ('auto_compact', 'false', NULL, NULL)")
         self.assertIn("auto_compact was set after", self.refusal("merge", "b", f"--expect={self.branch.head()}"))
         self.assertIn("not the expected", self.refusal("merge", "b", f"--expect-state={state}"))
-        (state,), = self.client.query("SELECT DISTINCT state FROM varve.branch_diff('b')")
+        (state,), = self.client.query("SELECT DISTINCT state FROM varve.branch_diff('b', strict => false)")
         self.run_varve("merge", "b", f"--expect-state={state}")
         self.assertEqual(self.client.query("SELECT value FROM ducklake_metadata WHERE key = 'auto_compact'"),
                          [("false",)])
@@ -321,7 +321,7 @@ class IdentityTest(BranchTest):
         (fork,), = self.client.query("SELECT id - (extract(epoch FROM created) * 1000000)::bigint FROM varve.refs")
         self.assertLess(fork, 100)
         self.assertEqual(self.client.on(f"b~{fork}").head(), self.branch.head())
-        (state,), = self.client.query("SELECT state FROM varve.branch_diff('b')")
+        (state,), = self.client.query("SELECT state FROM varve.branch_diff('b', strict => false)")
         self.run_varve("merge", "b", f"--expect-state={fork}.{state.split('.')[1]}")
 
     def test_a_lifetime_is_extended_and_removed(self):
@@ -333,7 +333,8 @@ class IdentityTest(BranchTest):
 
     def test_the_diff_names_the_changed_columns(self):
         self.branch.alter()
-        self.assertEqual(self.client.query("SELECT columns FROM varve.branch_diff('b')"), [("added c2",)])
+        self.assertEqual(self.client.query("SELECT columns FROM varve.branch_diff('b', strict => false)"),
+                         [("added c2",)])
 
 
 class ProtectedMainTest(BranchTest):
@@ -346,7 +347,7 @@ class ProtectedMainTest(BranchTest):
         etl.query("CALL varve.create_branch('load/1')")
         for name in "load/1", "b":
             self.client.on(name, user="etl").delete([1])
-        merge = "CALL varve.merge('{}')".format
+        merge = "CALL varve.merge('{}', strict => false)".format
         self.assertRaisesRegex(psycopg2.Error, "permission denied", etl.query, merge("load/1"))
         self.client.query('GRANT MERGE ON DATABASE "lake@load/*" TO etl')
         self.assertRaisesRegex(psycopg2.Error, "permission denied", etl.query, merge("b"))

@@ -38,7 +38,7 @@ class ServedDirectoryTest(LakeTest):
         catalog = self.lake()
         server = self.serve(f"--catalog={catalog}")
         shutil.copytree(catalog, self.folder / "copy")
-        self.must("checkpoint", "create", self.folder / "backup", f"--catalog={catalog}")
+        self.must("checkpoint", "create", self.folder / "backup", "--hold=none", f"--catalog={catalog}")
         self.must("checkpoint", "restore", self.folder / "backup", f"--to={catalog}/inside")
         for copy in (self.folder / "copy", catalog / "inside"):
             self.must("pin", "p", f"--catalog={copy}")
@@ -83,6 +83,8 @@ class ServedDirectoryTest(LakeTest):
                 command = command.replace(example, sample)
             if command.startswith("import"):  # it makes a new catalog
                 command = command.replace("lake.varve", "imported.varve")
+            if re.match("restore|undrop", command):  # the sample has no data files
+                command = command.replace(" ", " --metadata-only ", 1)
             self.assertNotRegex(command, "host=db|=db:")
             done = varve("-c", f'"$0" {command}', VARVE, program="bash", cwd=self.folder,
                          environment={"VARVE_CATALOG": "lake.varve"})

@@ -140,7 +140,7 @@ class Flags(SmallLakeTest):
         for number in 1, 2:
             self.add_snapshot(number, f"2060-01-01 0{7 + number}:00:00+00")
             self.add_table(number, f"t{number}", begin=number)
-        self.load()
+        self.load("--keep-anomalies")
         for time, tables in {"2060-01-01 09:00:00 +0100": 1, "2060-01-01 9:00:00": 2, "tomorrow": 0,
                              "2060-01-01 09:59 Europe/Berlin": 1, "Jan 1 2060 4:00 am EST5": 2}.items():
             listed = self.must("ls", "tables", self.catalog, f"--at-time={time}", "--format=json")
@@ -168,8 +168,8 @@ class Flags(SmallLakeTest):
                          f"{home}/data/main/")
 
     def test_init_says_which_duckdb_the_lake_needs(self):
-        self.assertIn("needs DuckDB 2.0", varve("init", f"--catalog={self.folder}/a").stderr)
-        self.assertIn("needs DuckDB 1.5", varve("init", f"--catalog={self.folder}/b", "--ducklake-version=1.0").stderr)
+        self.assertIn("needs DuckDB 2.0", varve("init", f"--catalog={self.folder}/a", "--ducklake-version=1.1").stderr)
+        self.assertIn("needs DuckDB 1.5", varve("init", f"--catalog={self.folder}/b").stderr)
 
 
 class Names(SmallLakeTest):
@@ -177,7 +177,7 @@ class Names(SmallLakeTest):
         self.add_snapshot(1)
         for number, name in enumerate(["=1+1", "@a", "-b", "<b>[x](y)|*_z", "a_b"], 1):
             self.add_table(number, name)
-        self.load()
+        self.load("--keep-anomalies")
 
         def names(column, *words):
             return {row[column] for row in csv.DictReader(io.StringIO(self.must(*words, self.catalog, "--format=csv")))}

@@ -35,7 +35,8 @@ class BranchFailoverTest(SharedLogTest):
         for failpoint in "commit/after_write", None:  # before the store has the commit, and after the answer
             with self.subTest(failpoint):
                 follower = self.start()
-                writer = self.serve("writer", failpoint=failpoint)
+                # Otherwise the server's first commit would be its own, which notes its progress in the data path.
+                writer = self.serve("writer", "--catalog-only", failpoint=failpoint)
                 if failpoint:
                     self.assertRaises(CommandError, varve, *command, writer.flag)
                 else:
@@ -55,7 +56,7 @@ class BranchFailoverTest(SharedLogTest):
         self.assert_atomic(["branch", "create", "load", "--replace"], {"main": MAIN, "load": MAIN})
 
     def test_merge(self):
-        self.assert_atomic(["merge", "load"], {"main": sorted({*MAIN, *BRANCH})})
+        self.assert_atomic(["merge", "load", "--strict=false"], {"main": sorted({*MAIN, *BRANCH})})
 
     def test_drop(self):
         self.assert_atomic(["branch", "drop", "load"], {"main": MAIN})

@@ -82,7 +82,7 @@ class BranchTest(unittest.TestCase):
         self.main.sql("DROP TABLE t; CREATE TABLE t(i BIGINT); CHECKPOINT")
         self.server.varve("pin", "monday", "--for=7d")
         backup = self.server.folder / "backup"
-        self.server.varve("checkpoint", "create", backup)
+        self.server.varve("checkpoint", "create", backup, "--hold=none")
         self.server.varve("tag", "drop", "q3")
         self.server.varve("branch", "drop", "load")
         self.main.sql("CHECKPOINT; CHECKPOINT")

@@ -38,7 +38,7 @@ def draw_statement(rng, step):
 
 class ChangeFeedTest(unittest.TestCase):
     def setUp(self):
-        self.server = self.enterContext(Server("--write-delete-files"))
+        self.server = self.enterContext(Server())
 
     def folded_table(self, *options):
         lake = Consumer(self.server, "lake", *options)
@@ -115,7 +115,7 @@ class ChangeFeedTest(unittest.TestCase):
             if client_version() >= (2, 0):
                 self.assertEqual(lake.changes(first, drop + 1), sorted(earlier + rows))
             else:
-                self.assertRaisesRegex(CommandError, f"go on from {drop + 1}", lake.changes, first, drop + 1)
+                self.assertRaisesRegex(CommandError, f"changes from {drop + 1}", lake.changes, first, drop + 1)
         self.assertEqual(lake.changes(drop - 1, drop - 1), deleted)
         self.assertEqual(lake.changes(drop + 1, drop + 1), [(-1, "insert", i, 0) for i in range(300) if i != 7])
 

@@ -59,6 +59,9 @@ CASES = {
     "constant-rounded": ("ALTER TABLE t ALTER i TYPE DOUBLE; SELECT count(*) FROM t WHERE i = 10.4", 0),
     "past-of-widened-column": (
         "ALTER TABLE t ALTER i TYPE BIGINT; SELECT count(*) FROM t AT (VERSION => 1) WHERE i >= 50", 50),
+    "merge-into-new-rows": (
+        "BEGIN; INSERT INTO t SELECT i + 100, j FROM t; MERGE INTO t USING range(100, 200) r(i) ON t.i = r.i"
+        " WHEN MATCHED THEN UPDATE SET j = 1; COMMIT; SELECT max(rowid) < 1000 FROM t", True),
     "sorted-merge-row-ids": (
         f"{MORE} ALTER TABLE t SET SORTED BY (i DESC); {MERGE} SELECT rowid FROM t WHERE i = 0", 0),
     "first-delete-misdated": (

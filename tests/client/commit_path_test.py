@@ -180,8 +180,6 @@ class OwnRowsTest(LakeTest):
 
 
 class AddedTypesTest(LakeTest):
-    flags = ("--write-delete-files",)
-
     def test_bounds_hold_for_a_file_with_another_type_than_its_column(self):
         numbers = ["0.1", "0.3", "1e-7", "-2.7"]
         times = ["1960-01-01 00:00:05.9999996", "2020-01-01 00:00:00.7777777"]
@@ -449,7 +447,7 @@ class ClientScopeTest(LakeTest):
 
     def test_duckdb_15_does_not_commit_after_a_migration(self):
         self.duck.sql("CREATE TABLE t AS SELECT 1 AS i")
-        self.server.varve("migrate")
+        self.server.varve("migrate", "--to=1.1")
         for statements in "ALTER TABLE t ADD j INT", "CREATE TABLE u AS SELECT 1 AS i":
             self.assert_only_duckdb_15_is_refused(statements, "migrated.*guard rule outdated-client")
         self.assertEqual(self.catalog("SELECT table_name FROM information_schema.columns WHERE column_name = 'row_id'"
@@ -508,8 +506,6 @@ class CorrectingModeTest(LakeTest):
 
 
 class UnknownTest(LakeTest):
-    flags = ("--write-delete-files",)
-
     def test_an_unknown_version_is_refused(self):
         for guard in "refuse", "off":
             with self.assertRaisesRegex(CommandError, "unknown DuckLake version '2.0-dev1'.*use a newer varve"):
@@ -582,7 +578,8 @@ class FlushPositionsTest(LakeTest):
         for order in "k", "random()":
             self.duck.sql(f"CREATE OR REPLACE TABLE t (i INT, k TIMETZ); ALTER TABLE t SET SORTED BY ({order});"
                           "INSERT INTO t VALUES (1, '10:00:00+05'), (2, '08:00:00+00'); DELETE FROM t WHERE i = 2")
-            self.assert_only_duckdb_15_is_refused(FLUSH, "guard rule flush-positions")
+            rule = "flush-positions" if IS_DUCKDB_15 else "flush-changes-values"  # Parquet keeps no offset
+            self.assertRaisesRegex(CommandError, f"guard rule {rule}", self.duck.sql, FLUSH)
             self.assertEqual(self.duck.sql("SELECT i FROM t"), [(1,)])
 
     def test_a_new_file_does_not_excuse_a_flush_that_loses_past_rows(self):
@@ -620,7 +617,7 @@ class FlushPositionsTest(LakeTest):
                       "CREATE TABLE t (i INT, k TIMESTAMPTZ); ALTER TABLE t SET PARTITIONED BY (month(k));"
                       "INSERT INTO t VALUES (0, '2020-03-31 23:30:00+00'), (1, '2020-03-15 12:00:00+00');"
                       "DELETE FROM t WHERE i = 0")
-        self.assert_only_duckdb_15_is_refused(FLUSH, "time zone.*flush-positions")
+        self.assert_only_duckdb_15_is_refused(FLUSH, "flush-positions.*time zone")
         flushed = self.duck.sql(f"SET GLOBAL TimeZone = 'Europe/Berlin'; {FLUSH}")
         self.assertEqual(len(flushed), 1 if IS_DUCKDB_15 else 0)
         self.assertEqual(self.duck.sql("SELECT i FROM t"), [(1,)])

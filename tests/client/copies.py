@@ -7,7 +7,7 @@ from harness import varve
 
 SHARED_LOG = "--store=file:{folder}/store"
 # A server with these deletes all that it may, at once.
-ALL_FLAGS = ("--maintain=orphans", "--retract-abandoned", "--write-delete-files", "--keep-last=1", "--drain=0s")
+ALL_FLAGS = ("--maintain=orphans", "--keep-last=1", "--drain=0s")
 
 
 def log_of(server, lake="lake"):
@@ -23,12 +23,12 @@ def restore(backup, target, lake="lake"):
 
 
 def by_import(original, target):
-    original.varve("export", "--history", f"--to=sqlite:{target.folder}/lake.sqlite")
+    original.varve("export", "--history", "--without-refs", "--hold=none", f"--to=sqlite:{target.folder}/lake.sqlite")
     varve("import", f"--from=sqlite:{target.folder}/lake.sqlite", f"--catalog={target.catalog()}")
 
 
 def by_backup(original, target):
-    original.varve("checkpoint", "create", target.folder / "backup")
+    original.varve("checkpoint", "create", target.folder / "backup", "--hold=none")
     restore(target.folder / "backup", target)
 
 

@@ -21,7 +21,7 @@ def is_listed_for_this_client(correction):
 
 class CorrectionsTest(unittest.TestCase):
     def setUp(self):
-        self.server = self.enterContext(Server("--log-level=debug", "--write-delete-files"))
+        self.server = self.enterContext(Server("--log-level=debug"))
         self.duck = self.server.attach()
 
     def assert_outcome(self, correction, query, rows):
@@ -67,8 +67,8 @@ class CorrectionsTest(unittest.TestCase):
 
     def test_only_duckdb_15_loses_a_backslash_without_inlined_structs(self):
         with Server(environment={"VARVE_TEST_DISABLE_STEP": "inlined-structs"}) as server:
-            rows = server.attach().sql(r"CREATE TABLE t AS SELECT {path: 'C:\dir'} AS s; SELECT s.path FROM t")
-        self.assertEqual(rows, [(r"C:\dir" if client_version() >= (2, 0) else "C:dir",)])
+            rows = server.attach().sql(r"CREATE TABLE t AS SELECT {path: 'a\\b'} AS s; SELECT s.path FROM t")
+        self.assertEqual(rows, [(r"a\\b" if client_version() >= (2, 0) else r"a\b",)])
 
     def test_backdated_deletes(self):
         self.duck.sql(f"{ROWS} DELETE FROM t WHERE i < 20; DELETE FROM t WHERE i = 50;"

@@ -198,7 +198,7 @@ class DataLossTest(unittest.TestCase):
         self.assertCountEqual(duck.sql("SELECT i FROM pg.ducklake_inlined_data_1_1"), [(1,), (2,)])
 
     def test_these_sessions_need_the_file_rules(self):
-        for rule, session, symptom in [("hide", self.test_undrop_then_checkpoint, "Cannot open file"),
+        for rule, session, symptom in [("hide", self.test_undrop_then_checkpoint, "does not see the lake's files"),
                                        ("keeper", self.test_origin_replaces_delete_file, "Cannot open file"),
                                        ("skip", self.test_pin_then_expiring_checkpoint, "held by pin")]:
             with self.subTest(rule), Server(environment={"VARVE_TEST_DISABLE_FILE_RULE": rule}) as self.server:

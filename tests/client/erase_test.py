@@ -51,7 +51,7 @@ class EraseCase(unittest.TestCase):
     lake = "lake"
 
     def serve(self, *flags, server=Server):
-        self.server = self.enterContext(server("--write-delete-files", *flags))
+        self.server = self.enterContext(server(*flags))
 
     def write(self, statements):
         self.duck = self.server.attach(self.lake)

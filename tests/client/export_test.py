@@ -44,7 +44,7 @@ class ExportTest(unittest.TestCase):
         """The rows are those that DuckDB 2.0 leaves in a lake of DuckLake 1.1, where they are right."""
         self.duck.sql("CREATE TABLE t AS SELECT range::INT AS i, 0.00005::FLOAT AS f FROM range(120); TRUNCATE t;"
                       "INSERT INTO t SELECT range, 1 FROM range(20); CREATE TABLE untouched AS FROM range(20)")
-        self.server.varve("migrate")
+        self.server.varve("migrate", "--to=1.1")
         self.server.sql("UPDATE ducklake_table_column_stats SET max_value = '19' WHERE table_id = 1 AND column_id = 1;"
                         "UPDATE ducklake_file_column_stats SET min_value = '5e-05', max_value = '5e-05'"
                         " WHERE data_file_id = 0 AND column_id = 2")
@@ -208,7 +208,7 @@ class ExportTest(unittest.TestCase):
     def test_a_past_snapshot_whose_flushed_file_has_later_deletes(self):
         self.duck.sql("CREATE TABLE t (i INT); INSERT INTO t FROM range(8); DELETE FROM t WHERE i = 1;"
                       "DELETE FROM t WHERE i = 2; CALL ducklake_flush_inlined_data('lake')")
-        self.assertRaisesRegex(CommandError, "export --at=4 or a later one", self.export, "--at=3")
+        self.assertRaisesRegex(CommandError, "snapshots up to 4, .* export the latest snapshot", self.export, "--at=3")
         self.export("--at=4")
         self.duck.sql("INSERT INTO exported.t VALUES (8); INSERT INTO exported.t VALUES (9)")
         self.assertEqual(self.duck.sql("SELECT count(i % 2) FROM exported.t"), [(8,)])
@@ -249,6 +249,9 @@ class ExportTest(unittest.TestCase):
             self.assertTrue((folder / f"{number}.parquet").exists())
 
     def overtake_a_delete(self):
+        """The server leaves the delete file as it is sent, like the catalog from which a lake was imported."""
+        self.server = self.enterContext(Server("--nowrite-delete-files"))
+        self.duck = self.server.attach()
         self.duck.sql(TABLE + "BEGIN; DELETE FROM t WHERE i < 45")
         self.server.attach().sql("CREATE TABLE other (i INT)")
         self.duck.sql("COMMIT;" + INLINED)

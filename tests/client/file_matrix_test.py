@@ -92,7 +92,7 @@ def branch(cell):
 
 
 def clone(cell):
-    cell.varve("checkpoint", "create", cell.backup)
+    cell.varve("checkpoint", "create", cell.backup, "--hold=none")
     cell.sql(COMPACT)
     yield
     varve("clone", cell.server.catalog(cell.copy), f"--catalog={cell.backup}",
@@ -100,7 +100,7 @@ def clone(cell):
     yield cell.copy, BOTH
 
 
-def backup(cell, *flags):
+def backup(cell, flags=("--hold=none",)):
     cell.varve("checkpoint", "create", cell.backup, *flags)
     cell.sql(COMPACT)
     yield
@@ -109,7 +109,7 @@ def backup(cell, *flags):
 
 
 def held_backup(cell):
-    yield from backup(cell, "--hold=1d")
+    yield from backup(cell, flags=())
 
 
 def recovery(cell):
@@ -180,8 +180,8 @@ class LocalMatrixTest(unittest.TestCase):
         self.assertEqual({way for way, _ in refused}, set(RETURNS))
 
     def test_a_server_that_writes_files_cuts_what_is_gone(self):
-        self.assertEqual(self.run_matrix([restore, tag, branch], "--write-delete-files",
-                                         losses=["clean-up", "interrupted clean-up", "fold"]), set())
+        losses = ["clean-up", "interrupted clean-up", "fold"]
+        self.assertEqual(self.run_matrix([restore, tag, branch], losses=losses), set())
 
     def test_recovery_holds_its_files(self):
         self.assertEqual(self.run_matrix([recovery], copies.SHARED_LOG), set())

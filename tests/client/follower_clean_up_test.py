@@ -44,7 +44,7 @@ class FollowerCleanUpTest(SharedLogTest):
         eventually(lambda: self.on(second, "main", f"{CLEAN_UP}; {ORPHANS}") is not None and len(self.files()) == 2)
 
     def test_a_writer_whose_commits_wait_for_the_log(self):
-        writer = self.serve("writer", "--keep-log=0s", "--commit=local", "--write-delete-files")
+        writer = self.serve("writer", "--keep-log=0s", "--commit=local")
         self.on(writer, "main", f"{TWO_FILES}; {ORPHANS}")
         log = Path(self.folder, "store/log")
         log.rename(log.with_name("away"))

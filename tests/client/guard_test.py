@@ -60,6 +60,12 @@ class GuardTest(unittest.TestCase):
                     self.duck.sql(f"INSERT INTO t{number} SELECT '{value}' FROM range(20)")
                     self.duck.sql(f"INSERT INTO t{number} VALUES ('{value}')")
                 self.assertEqual(self.duck.sql(f"SELECT count(v) FROM t{number}"), [(21 * len(values),)])
+                try:
+                    self.duck.sql(f"CALL ducklake_flush_inlined_data('lake', table_name => 't{number}')")
+                except CommandError as error:
+                    self.assertIn("flush-changes-values", error.message)
+                    self.assertRegex(kind, "(?i)HUGEINT|INTERVAL|TIMETZ")
+                    self.duck.sql(f"CALL lake.set_option('auto_compact', false, table_name => 't{number}')")
         self.duck.sql("CHECKPOINT")
 
     def test_transactions_with_several_steps_commit(self):

@@ -34,7 +34,7 @@ import psycopg2
 sys.path.append(str(Path(__file__).resolve().parents[2]))
 from tests.iceberg import reader as iceberg  # noqa: E402, F401
 from tests.replication import s3_stand_in  # noqa: E402
-from tests.switches import program_for  # noqa: E402
+from tests.switches import merging_rows, program_for  # noqa: E402
 
 # Only ends a test that hangs; no result depends on it.
 TIMEOUT_SECONDS = 300
@@ -239,6 +239,9 @@ class Server:
     In a flag, {folder} stands for that folder.
     """
 
+    CREATION = ["--create-on-login"]  # so that a test need not create its lakes
+    complete = staticmethod(merging_rows)
+
     def __init__(self, *flags, environment=None):
         self.flags, self.environment = flags, environment or {}
         self.folder = self.port = self.process = None
@@ -268,7 +271,7 @@ class Server:
             environment = os.environ | self.environment
             self.process = subprocess.Popen(
                 [program_for(program("VARVE"), environment), "serve", f"--lakes={self.folder / 'lakes'}",
-                 f"--listen=127.0.0.1:{self.port}",
+                 f"--listen=127.0.0.1:{self.port}", *self.CREATION,
                  *(flag.replace("{folder}", str(self.folder)) for flag in self.flags)],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
         deadline = time.monotonic() + TIMEOUT_SECONDS
@@ -332,7 +335,7 @@ class Server:
 
     def run(self, *arguments, lake="lake"):
         """The same, but returns the finished process."""
-        return run_varve(*arguments, f"--catalog={self.catalog(lake)}")
+        return run_varve(*self.complete(arguments), f"--catalog={self.catalog(lake)}")
 
 
 class BucketServer(Server):
@@ -372,6 +375,18 @@ class BucketServer(Server):
         return shell
 
 
+class DefaultServer(Server):
+    """A server with no flag but its addresses and those given. It starts with one empty database, `lake`."""
+
+    CREATION = []
+    complete = staticmethod(list)
+
+    def __enter__(self):
+        super().__enter__()
+        self.sql("CREATE DATABASE lake", lake="postgres")
+        return self
+
+
 class ServerBeside(Server):
     """For copies of another server's catalogs: its lakes have the same data paths."""
 
@@ -397,5 +412,5 @@ def eventually(condition):
 
 
 def writing_server(*flags):
-    """A server that may write to the data path, which is a bucket if $MINIO names that program."""
-    return (BucketServer if "MINIO" in os.environ else Server)("--write-delete-files", *flags)
+    """A server whose data path is a bucket if $MINIO names that program."""
+    return (BucketServer if "MINIO" in os.environ else Server)(*flags)

@@ -33,7 +33,7 @@ class MigrationTest(unittest.TestCase):
         duck.close()
         server.sql(rf"ALTER TABLE {INLINED} DROP s, ADD s varchar; UPDATE {INLINED} SET s = 'C:\dir'")
         server.stop()
-        server.varve("migrate")
+        server.varve("migrate", "--to=1.1")
         server.start()
         [(stored,)] = server.sql(f"SELECT s FROM {INLINED}")
         self.assertEqual(bytes(stored), rb"C:\dir")
@@ -43,7 +43,7 @@ class MigrationTest(unittest.TestCase):
 
 class InlinedEncodingsTest(unittest.TestCase):
     def setUp(self):
-        self.server = self.enterContext(Server("--write-delete-files"))
+        self.server = self.enterContext(Server())
         self.duck = self.server.attach()
         self.duck.sql(f"CREATE TABLE t ({COLUMNS})")
         if client_version() >= (2, 0):
@@ -51,7 +51,7 @@ class InlinedEncodingsTest(unittest.TestCase):
             return
         self.duck.close()
         self.server.stop()
-        self.server.varve("migrate")
+        self.server.varve("migrate", "--to=1.1")
         self.server.start()
         rows = ", ".join(f"({number}, {NEXT}, NULL, {number}, '\\x{variant}', {', '.join(map(literal, nested))})"
                          for number, variant, *nested in STORED)

@@ -25,7 +25,7 @@ BASE = ("CREATE TABLE t(i INT, s TEXT); CREATE TABLE u(i INT, s TEXT);" + insert
 class MergeCase(unittest.TestCase):
     """One server and one shell serve all tests. The shell has the catalogs `m` (main), `b` and `serial`."""
 
-    FLAGS = ("--write-delete-files",)
+    FLAGS = ()
 
     @classmethod
     def setUpClass(cls):

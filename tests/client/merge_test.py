@@ -544,7 +544,8 @@ class ConflictTest(MergeCase):
     def test_every_object_is_named_also_through_duckdb(self):
         self.diverge(DELETE + "DROP TABLE u;", DELETE + insert("u", 500, 1) + "CREATE TABLE n(i INT);")
         with self.assertRaisesRegex(CommandError, "table main.t: both .* table main.u: changed .*--exclude"):
-            self.duck.sql("CALL postgres_execute('__ducklake_metadata_m', 'SELECT * FROM varve.merge(''b'')', "
+            self.duck.sql("CALL postgres_execute('__ducklake_metadata_m',"
+                          " 'SELECT * FROM varve.merge(''b'', strict => false)', "
                           "use_transaction=false)")
         diff = self.report("branch", "diff", "b")
         self.assertEqual({name: (row["branch"], row["main"], bool(row["conflict"])) for name, row in diff.items()},
@@ -706,7 +707,8 @@ class WriterTest(MergeCase):
         self.diverge(on_main, on_branch)
         self.server.set_role("writer")
         self.duck.sql(f"ATTACH '{self.server.conninfo(self.lake)}' AS writer (TYPE postgres);"
-                      "CALL postgres_execute('writer', 'SELECT * FROM varve.merge(''b'')', use_transaction=false);"
+                      "CALL postgres_execute('writer', 'SELECT * FROM varve.merge(''b'', strict => false)',"
+                      " use_transaction=false);"
                       "DETACH writer")
         self.server.set_role("maintainer")
         self.assert_serial(BASE + on_main + on_branch, self.fork)

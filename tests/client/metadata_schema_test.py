@@ -32,7 +32,7 @@ class SharedDataPathTest(unittest.TestCase):
                 duck.sql(f"""ATTACH 'ducklake:postgres:{server.conninfo(f"lake@only_{name}")}' AS branch_{name}
                     (METADATA_SCHEMA 'of_{name}')""")
             for name in "a", "b", "branch_a", "branch_b":
-                self.assertRaisesRegex(CommandError, "another lake of this database", duck.sql,
+                self.assertRaisesRegex(CommandError, "another lake (of this database|has files)", duck.sql,
                                        f"CALL ducklake_delete_orphaned_files('{name}', cleanup_all => true)")
             self.assertEqual(len(server.files()), 2)
 
@@ -54,7 +54,7 @@ class BorrowedFileTest(unittest.TestCase):
     """Lake b adds a file of lake a, and gives it up again."""
 
     def setUp(self):
-        self.server = self.enterContext(Server("--write-delete-files"))
+        self.server = self.enterContext(Server())
 
     def check(self, case, of_a, of_b, spelling="{a}/main/t", relocation=None):
         root = self.server.folder / case

@@ -81,7 +81,7 @@ class FooterTest(LakeTest):
         self.assert_finds_the_nan()
 
     def test_a_bucket(self):
-        self.start(server=BucketServer("--write-delete-files"))
+        self.start(server=BucketServer())
         self.duck.sql(f"CREATE TABLE t AS {rows()}")
         self.assertEqual(self.flagged(), {"x"})
         self.assert_finds_the_nan()

@@ -71,7 +71,7 @@ class SharedCacheTest(unittest.TestCase):
 class GrowthTest(unittest.TestCase):
     def test_the_rows_of_every_snapshot_are_within_the_bounds_that_are_shown(self):
         address = f"127.0.0.1:{free_port()}"
-        server = self.enterContext(Server("--write-delete-files", f"--http={address}"))
+        server = self.enterContext(Server(f"--http={address}"))
         duck = server.attach()
 
         def ask(question):
@@ -100,7 +100,7 @@ class GrowthTest(unittest.TestCase):
 
 class RebuildTest(unittest.TestCase):
     def test_a_fold_does_not_fail_because_its_table_is_replaced(self):
-        server = self.enterContext(Server("--write-delete-files"))
+        server = self.enterContext(Server())
         duck = server.attach()
         for _ in range(4):
             duck.sql("CREATE OR REPLACE TABLE t AS FROM range(100) r(i); INSERT INTO t FROM t")

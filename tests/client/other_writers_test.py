@@ -19,7 +19,7 @@ MOVE = "".join([*(f"DELETE FROM ducklake_{name} WHERE table_id = 1;"
 
 class OtherWritersTest(unittest.TestCase):
     def setUp(self):
-        self.server = self.enterContext(Server("--write-delete-files"))
+        self.server = self.enterContext(Server())
         self.duck = self.server.attach()
 
     def commit(self, statements, changes, lake="lake"):

@@ -149,13 +149,6 @@ class OwnershipTest(unittest.TestCase):
         (server.folder / "aside").rename(path)
         self.assertEqual(branch.sql("SELECT count(i % 2) FROM t"), [(300,)])
 
-    def test_a_copy_deletes_the_files_that_it_has_written(self):
-        inherited = self.serve()
-        copy = self.copy(copies.by_backup)
-        copy.attach().sql("CREATE TABLE u AS FROM t; DROP TABLE u")
-        maintain_until(copy, lambda: len(self.original.files() - inherited) == 1)  # the fold of t
-        self.assertLess(inherited, self.original.files())
-
     def test_the_clients_of_a_copy_spare_the_original(self):
         self.serve()
         copy = self.copy(copies.by_backup)
@@ -169,8 +162,7 @@ class OwnershipTest(unittest.TestCase):
         self.original.attach().sql("INSERT INTO t FROM range(200, 300)")
         (later,) = self.original.files() - earlier
         copy.attach().sql(f"CALL ducklake_add_data_files('lake', 't', '{later}'); DROP TABLE t")
-        last_holders = {"nothing", "the catalog that this one is a copy of"}
-        maintain_until(copy, lambda: why(copy, later.name).keys() <= last_holders)
+        maintain_until(copy, lambda: "the catalog that owns the data path" in why(copy, later.name))
         copy.varve("maintenance", "apply")
         self.assertEqual(rows_of(self.original), 300)
 
@@ -184,23 +176,6 @@ class OwnershipTest(unittest.TestCase):
         copy.varve("merge", "salvage")
         copy.attach().sql(f"DROP TABLE t; CALL ducklake_expire_snapshots('lake', older_than => now()); {CLEAN_UP}")
         self.assertEqual(rows_of(self.original), 300)
-
-    def test_a_file_of_a_client_whose_clock_is_ahead_is_inherited(self):
-        earlier = self.serve()
-        self.original.varve("branch", "create", "b")
-        self.original.attach("lake@b").sql("INSERT INTO t FROM range(200, 300)")
-        (written,) = self.original.files() - earlier
-        ahead = f"{int(time.time() * 1000) + 300_000:012x}"
-        name = f"ducklake-{ahead[:8]}-{ahead[8:]}{written.name[len('ducklake-01234567-89ab'):]}"
-        written.rename(written.with_name(name))
-        self.original.attach("lake@b").sql(
-            "CALL postgres_execute('__ducklake_metadata_lake', "
-            f"$$UPDATE ducklake_data_file SET path = '{name}' WHERE path = '{written.name}'$$)")
-        copy = self.copy(copies.by_backup)
-        copy.varve("branch", "drop", "b")
-        maintain_until(copy, lambda: "the catalog that this one is a copy of" in why(copy, name))
-        copy.attach().sql(CLEAN_UP)
-        self.assertEqual(self.original.attach("lake@b").sql("SELECT count(i % 2) FROM t"), [(300,)])
 
     def test_a_clone_gets_no_alias_of_the_data_path(self):
         self.serve()
@@ -267,7 +242,7 @@ class OwnershipTest(unittest.TestCase):
         files = self.serve()
         (self.original.data_path() / OWNER_RECORD).write_text("{")
         self.assertRaisesRegex(CommandError, "malformed", self.original.varve, "maintenance", "apply")
-        self.assertLess(files, self.original.files())
+        self.assertEqual(files, self.original.files())
 
 
 class StaleCopyTest(unittest.TestCase):
@@ -591,8 +566,7 @@ class HolderTest(unittest.TestCase):
         self.server.varve("maintenance", "apply")
         self.assertRegex(" ".join(why(self.server, added.name)), "^its name")
         self.assertRaisesRegex(CommandError, "depends on it", self.server.varve, "retract", 4)
-        self.assertRaisesRegex(CommandError, "would cut the file", self.server.varve, "restore", "t", "--to=3",
-                               "--metadata-only")
+        self.server.varve("restore", "t", "--to=3", "--metadata-only")  # by a cut of the folded file
         self.assertTrue(added.exists())
         self.duck.sql(CLEAN_UP)
         self.assertEqual((added.exists(), self.duck.sql("SELECT max(i % 1000) FROM t")), (False, [(299,)]))

@@ -192,7 +192,7 @@ class RelocationTest(unittest.TestCase):
         self.assertEqual(rows_of(self.original), 300)
 
     def test_a_lake_has_its_record_with_its_first_file(self):
-        server = self.enterContext(Server("--write-delete-files"))  # which runs no job that writes it
+        server = self.enterContext(Server())
         server.attach().sql("CREATE TABLE u AS FROM range(100)")
         self.assertTrue((server.data_path() / OWNER_RECORD).exists())
 

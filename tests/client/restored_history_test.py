@@ -2,7 +2,7 @@
 
 import unittest
 
-from harness import CommandError, Server, client_version
+from harness import Server, client_version
 
 FLUSH = "CALL ducklake_flush_inlined_data('lake')"
 MERGE = "CALL ducklake_merge_adjacent_files('lake')"
@@ -153,7 +153,7 @@ class RestoredHistoryTest(unittest.TestCase):
         self.restore(4)
         self.check_history()
 
-    def test_restore_into_a_merged_file_needs_the_files_that_it_replaced(self):
+    def test_restore_into_a_merged_file_with_and_without_the_files_that_it_replaced(self):
         self.insert((100, 200), (200, 300))
         self.sql(MERGE)
         self.restore(2)
@@ -164,6 +164,5 @@ class RestoredHistoryTest(unittest.TestCase):
         self.insert((300, 400), (400, 500))
         inside = max(self.history) - 1
         self.sql(MERGE, CLEAN_UP)
-        with self.assertRaisesRegex(CommandError, f"can be restored to {inside + 1} or a later one"):
-            self.restore(inside)
+        self.restore(inside)
         self.restore(inside, flags=())

@@ -72,7 +72,8 @@ class ServedDataPathTest(unittest.TestCase):
         for number, (typed, stored) in enumerate([("./a/../data", f"{self.folder}/data/"),
                                                   (f"{self.folder}/link", f"{self.folder}/link/"),
                                                   ("s3://bucket/lake", "s3://bucket/lake/")]):
-            with self.subTest(typed), self.serving(f"--catalog={number}.varve", f"--data-path={typed}") as lake:
+            flags = [f"--catalog={number}.varve", f"--data-path={typed}"] + ["--catalog-only"] * ("s3:" in typed)
+            with self.subTest(typed), self.serving(*flags) as lake:
                 self.assertEqual(settings(lake), {"version": "1.0", "data_path": stored})
 
     def test_the_lake_has_the_tables_of_an_initialised_one(self):

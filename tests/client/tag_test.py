@@ -76,11 +76,11 @@ class PastTest(unittest.TestCase):
         self.run_steps("SELECT 1", "DELETE FROM t WHERE i < 60")
         self.assert_past_and_tags()
 
-    def test_a_tag_is_refused_after_the_clean_up(self):
+    def test_a_tag_is_cut_from_a_merged_file_after_the_clean_up(self):
         self.run_steps("INSERT INTO t FROM range(100, 150)", "CHECKPOINT",
                        "CALL ducklake_cleanup_old_files('lake', cleanup_all => true)")
-        with self.assertRaisesRegex(CommandError, "snapshot 1 cannot be tagged.*Snapshot 2 can be tagged"):
-            self.server.varve("tag", "create", "q3", "--at=1")
+        self.server.varve("tag", "create", "q3", "--at=1")
+        self.assertEqual(self.ask(self.server.attach("lake@q3")), self.answers[1])
 
 
 if __name__ == "__main__":

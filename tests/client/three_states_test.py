@@ -236,7 +236,7 @@ class ReplacementTest(StatesCase):
             self.diverge("", on_branch, base)
             self.merge("b")
             self.on("m", later)
-            if later == delete + load and client_version() >= (2, 0):  # Its second load has row ids of its own.
+            if later == delete + load:  # The second load has row ids of its own.
                 self.varve("unmerge", "b")
                 self.assertEqual(self.count(), 20)
             else:
@@ -389,7 +389,7 @@ class ReplacementTest(StatesCase):
         self.undrop_on_both_sides("DELETE FROM t WHERE i = 30", "UPDATE t SET s = 'x' WHERE i = 30")
         self.assert_refused("the row with rowid")
         self.undrop_on_both_sides(insert("t", 1000, 1), insert("t", 1000, 1))
-        self.assert_refused("--strict forbids", "--strict")
+        self.assert_refused("both have changed its rows", "--strict")
         self.start(BASE + "DROP TABLE t")
         self.branch()
         self.varve("restore", "t", "--to=3")
@@ -715,19 +715,19 @@ class NoConflictTest(StatesCase):
             rows = self.on("m", "SELECT i FROM u WHERE i >= 500 ORDER BY i")
             self.assertEqual([i for i, in rows], [*range(500, 520), *range(1000, 1005), 2000])
 
-    def test_values_that_a_branch_has_changed_by_a_compaction_or_a_flush_stay_on_main(self):
+    def test_values_that_a_branch_has_changed_by_a_compaction_stay_on_main(self):
         load = "INSERT INTO t SELECT '{}' FROM range({});".format
         counts = "SELECT v::TEXT, count(*) FROM t GROUP BY 1 ORDER BY 1"
-        for base, rewrite in (load("1 month", 30) + load("30 days", 30), COMPACT), (load("1 microsecond", 2), FLUSH):
-            for on_main in "", "CREATE TABLE u (i INT)":
-                self.diverge(on_main, load("9 days", 20) + rewrite, "CREATE TABLE t (v INTERVAL);" + base)
-                before = self.on("m", counts)
-                is_changed = rewrite == FLUSH or client_version() < (2, 0)  # 2.0 does not confuse equal values.
-                self.assertEqual(self.on("b", counts)[:-1] != before, is_changed)
-                self.merge("b")
-                self.assertEqual(self.on("m", counts), [*before, ("9 days", 20)])
-                self.varve("unmerge", "b")
-                self.assertEqual(self.on("m", counts), before)
+        base = "CREATE TABLE t (v INTERVAL);" + load("1 month", 30) + load("30 days", 30)
+        for on_main in "", "CREATE TABLE u (i INT)":
+            self.diverge(on_main, load("9 days", 20) + COMPACT, base)
+            before = self.on("m", counts)
+            is_changed = client_version() < (2, 0)  # 2.0 does not confuse equal values.
+            self.assertEqual(self.on("b", counts)[:-1] != before, is_changed)
+            self.merge("b")
+            self.assertEqual(self.on("m", counts), [*before, ("9 days", 20)])
+            self.varve("unmerge", "b")
+            self.assertEqual(self.on("m", counts), before)
 
     def test_a_flush_of_rows_that_were_deleted_before_and_after_the_fork(self):
         base = "CREATE TABLE t (i INT, s TEXT);" + insert("t", 0, 3) + "DELETE FROM t WHERE i = 2"
@@ -846,7 +846,7 @@ class NoConflictTest(StatesCase):
 
     def test_a_strict_merge_refuses_only_shared_tables(self):
         self.diverge(insert("t", 500, 3), insert("t", 500, 3) + insert("u", 500, 3))
-        self.assert_refused("table main.t: .* --strict forbids. Nothing", "--strict")
+        self.assert_refused("table main.t: .*--strict=false.* Nothing", "--strict")
         self.merge("b", "--strict", "--only=u")
 
     def test_empty_snapshots_do_not_count_for_retention(self):

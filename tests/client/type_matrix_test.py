@@ -22,7 +22,7 @@ class MatrixCase:
     IS_INLINED = None
 
     def setUp(self):
-        self.server = self.enterContext(Server("--write-delete-files"))
+        self.server = self.enterContext(Server())
         self.duck = self.server.new_shell()
         self.families = self.chosen_families()
 

@@ -69,18 +69,20 @@ class ReadableFilesTest(LakeTest):
         self.assert_refused()
 
     def test_a_bucket_that_the_server_may_read(self):
-        self.start(server=BucketServer("--write-delete-files"))
+        self.start(server=BucketServer())
         self.create()
         self.assert_refused()
 
 
 class UncheckedTest(LakeTest):
-    def test_a_server_without_the_bucket_warns(self):
-        self.start(server=BucketServer())
+    def test_a_catalog_only_lake_needs_a_client_that_counts_the_nulls(self):
+        self.start(server=BucketServer("--catalog-only"))
         self.create(is_null="false")
-        self.duck.sql(SET_NOT_NULL)
-        self.assertFalse(self.allows_nulls())
-        self.assertRegex(self.server.log(), "was not checked against all files.*needs --maintain")
+        if client_version() >= (2, 0):
+            self.duck.sql(SET_NOT_NULL)
+        else:
+            self.assertRaisesRegex(CommandError, "catalog-only", self.duck.sql, SET_NOT_NULL)
+        self.assertEqual(self.allows_nulls(), client_version() < (2, 0))
 
     def test_a_guard_that_only_logs(self):
         self.start(server=Server("--guard=log"))

@@ -45,7 +45,7 @@ class UndoTest(MergeCase):
         add, _ = self.start_with_file()
         self.on("m", f"{add} DELETE FROM t WHERE i >= 100; {add} DELETE FROM t WHERE i = 101")
         self.assertRaisesRegex(CommandError, "snapshot 4 depends on it", self.varve, "retract", "3")
-        self.varve("restore", "t", "--to=2")
+        self.varve("restore", "t", "--to=2", "--metadata-only")
         self.assert_can_delete_from_the_file()
 
     def test_a_file_that_both_sides_have_added_is_not_merged(self):
@@ -164,7 +164,7 @@ class UndoTest(MergeCase):
         self.varve("undrop", "t")
         head = self.head("m")
         if client_version() < (2, 0):
-            self.assertRaisesRegex(CommandError, "has dropped the table", self.changes, head - 1, head)
+            self.assertRaisesRegex(CommandError, "has ended a file with inlined deletes", self.changes, head - 1, head)
             return
         listed = [(head - 1, False, *row) for row in expected] + [(head, True, *row) for row in expected]
         self.assertEqual(self.changes(head - 1, head), sorted(listed))
@@ -196,13 +196,13 @@ class UndoTest(MergeCase):
         self.varve("restore", "t", f"--to={good}", "--metadata-only")
         self.assertEqual((self.rows(), self.server.files(self.lake)), (expected, files))
 
-    def test_a_server_that_may_add_no_files_warns(self):
+    def test_a_server_that_may_add_no_files_restores_only_by_metadata(self):
         server = self.enterContext(Server("--forbid-new-files"))
         duck = server.attach()
         duck.sql("CREATE TABLE t AS FROM range(100); DELETE FROM t WHERE range < 20")
         files = server.files()
-        done = server.run("restore", "t", "--to=1")
-        self.assertRegex(done.stderr, "table_changes may refuse this snapshot: .* --forbid-new-files")
+        self.assertRaisesRegex(CommandError, "--forbid-new-files", server.varve, "restore", "t", "--to=1")
+        server.varve("restore", "t", "--to=1", "--metadata-only")
         self.assertEqual((duck.sql("SELECT count(range % 2) FROM t"), server.files()), ([(100,)], files))
 
     def test_changes_across_a_restore_by_metadata_are_right_or_refused(self):

@@ -28,8 +28,10 @@ class ProgramsTest(SampleTest):
         self.environment["VARVE_CATALOG"] = "example"
         for line in lines_of(HERE / self.release / "commands.txt"):
             command, expected = line.split(" => ")
+            # This is an upgrade step of release 0.6, for a lake whose data files cannot be read.
+            upgrade = ["--metadata-only"] * command.startswith("restore")
             with self.subTest(command):
-                done = self.varve(*shlex.split(command))
+                done = self.varve(*shlex.split(command.replace("=/lake/", "=/nowhere/lake/")), *upgrade)
                 self.assertRegex(done.stdout + done.stderr, expected)
 
     def test_commands_keep_their_flags(self):

@@ -109,6 +109,11 @@ class D0b0062Test(EveryRelease, SampleTest):
     # The first is caused by that release's restore, and reported by its verify too; the second by DuckDB.
     known_errors = {"table-bounds-too-narrow", "past-outside-bounds"}
 
+    def assert_serves_and_commits(self, catalog, *flags, **options):
+        """Only the owner of the files shows its clients the deletion queue."""
+        self.varve("adopt", "--allow-missing-files", f"--catalog={catalog}")
+        super().assert_serves_and_commits(catalog, "--catalog-only", *flags, **options)
+
     def test_heal_repairs_its_statistics(self):
         self.varve("heal")
         self.varve("verify")
@@ -198,8 +203,10 @@ class Format2Test(SampleTest):
         self.assertEqual([scan.returncode == 0 for scan in scans], [True, False, False])
 
     def test_the_branch_is_merged(self):
+        with self.serve("--catalog=catalog", "--detach"):
+            pass
         self.assertIn("main.notes", self.varve("merge", "load", check=False).stderr)  # main has dropped it
-        merged = csv_rows(self.varve("merge", "load", "--exclude=notes", "--format=csv").stdout)
+        merged = csv_rows(self.varve("merge", "load", "--exclude=notes", "--strict=false", "--format=csv").stdout)
         self.assertEqual([(row["object"], row["rows_added"]) for row in merged],
                          [("main.events", "100"), ("main.own", "1")])
         self.varve("verify", "--files")

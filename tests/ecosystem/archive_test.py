@@ -128,7 +128,7 @@ class OnBareSystem:
                                    r"|/(ld-linux.*|lib(c|m|dl|pthread|resolv|rt|gcc_s|stdc\+\+))\.so")
 
     def test_commands_reach_a_served_lake(self):
-        self.varve("import", "--from=csv:sample", "--catalog=served")
+        self.varve("import", "--heal", "--from=csv:sample", "--catalog=served")
         _, port = self.serve_with_tls("served")
         tls = {"PGUSER": "boss", "PGSSLMODE": "verify-full", "PGSSLROOTCERT": "server.crt"}
         self.assertIn("customers", self.varve("ls", "tables", f"--server=127.0.0.1:{port}", **tls))

@@ -166,7 +166,7 @@ class AzureTest(LakeTest):
         """DuckDB works on a local copy of the data path, since the shell may lack the azure extension."""
         catalog, local = f"--catalog={self.folder}/catalog", self.folder / "data"
         self.must("init", "--ducklake-version=1.0", "--data-path=az://box/merged/", catalog)
-        server = self.serve(catalog, "--write-delete-files")
+        server = self.serve(catalog)
 
         def duckdb(database, statements):
             return subprocess.run([os.environ["DUCKDB"], "-csv", "-noheader", "-c", f"""

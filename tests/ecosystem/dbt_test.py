@@ -94,7 +94,7 @@ class DbtTest(unittest.TestCase):
         (self.project / "models" / "facts.sql").write_text(PROJECT["models/facts.sql"].replace("- 19", "+ 1"))
         for database in "lake", "lake@pr":
             self.dbt(database, "run", "--select=staged facts")
-        with self.assertRaisesRegex(CommandError, "table main.facts: .* which --strict forbids. Nothing"):
+        with self.assertRaisesRegex(CommandError, "table main.facts: .*--strict=false.* Nothing"):
             self.server.varve("merge", "pr", "--strict")
 
     @in_namespace

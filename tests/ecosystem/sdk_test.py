@@ -8,7 +8,7 @@ from tests.client.python_tools import run_python
 
 class SdkTest(unittest.TestCase):
     def setUp(self):
-        self.server = self.enterContext(Server("--write-delete-files"))
+        self.server = self.enterContext(Server())
         self.sdk("create('lake').create_table('t', {'id': ducklake.Int64(), 'day': ducklake.Date()})")
 
     def sdk(self, source):
@@ -171,15 +171,15 @@ class SdkTest(unittest.TestCase):
 
     def test_a_deletion_spares_a_backup_and_the_original_of_a_copy(self):
         self.sdk("connect().table('t').write_polars(rows(range(50)))")
-        self.server.varve("checkpoint", "create", self.server.folder / "saved")
-        self.server.varve("checkpoint", "create", self.server.folder / "held", "--hold=1h")
+        self.server.varve("checkpoint", "create", self.server.folder / "saved", "--hold=none")
+        self.server.varve("checkpoint", "create", self.server.folder / "held")
         self.assert_not_deleted("lake", "of a backup")
         varve("checkpoint", "restore", self.server.folder / "saved", f"--to={self.server.catalog('copy')}")
-        self.assert_not_deleted("copy", "is a copy")
+        self.assert_not_deleted("copy", "has not adopted")
 
     def test_a_deletion_spares_a_former_owner(self):
         self.sdk("connect().table('t').write_polars(rows(range(50)))")
-        self.server.varve("checkpoint", "create", self.server.folder / "saved")
+        self.server.varve("checkpoint", "create", self.server.folder / "saved", "--hold=none")
         varve("checkpoint", "restore", self.server.folder / "saved", f"--to={self.server.catalog('copy')}")
         self.server.varve("adopt", lake="copy")
         self.assert_not_deleted("copy", "uses the same files")

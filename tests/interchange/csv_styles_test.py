@@ -27,7 +27,7 @@ class CsvStyles(LakeTest):
 
     def attempt(self):
         shutil.rmtree(self.folder / "imported", ignore_errors=True)
-        return varve("import", f"--from=csv:{self.csv}", f"--catalog={self.folder}/imported")
+        return varve("import", f"--from=csv:{self.csv}", f"--catalog={self.folder}/imported", "--keep-anomalies")
 
     def contents(self, catalog):
         target = self.folder / "exported"

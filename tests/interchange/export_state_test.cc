@@ -112,7 +112,7 @@ TEST_F(ExportState, IsRefusedWhereFilesHoldRowsOfLaterSnapshots) {
     EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition) << status;
     EXPECT_THAT(std::string(MessageOf(status)),
                 testing::ContainsRegex(StrCat("holds rows of snapshots up to ", up_to,
-                                              ", .*export --at=", up_to, " or a later one")));
+                                              ", .*export the latest snapshot")));
     EXPECT_THAT(place_.Entries(), ElementsAre("catalog"));
   }
 }

@@ -18,7 +18,7 @@ class ImportTest(LakeTest):
     def load(self, source, *flags, name="imported"):
         """Sets `copied`, the names, and `left`, the reasons by name."""
         self.catalog = f"--catalog={self.folder}/{name}"
-        done = varve("import", f"--from={source}", self.catalog, *flags)
+        done = varve("import", f"--from={source}", self.catalog, "--keep-anomalies", *flags)
         self.assertEqual(done.returncode, 0, done)
         self.copied = re.findall(r"^copied (.*)", done.stderr, re.MULTILINE)
         self.left = dict(re.findall(r"^left behind (.*?): (.*)", done.stderr, re.MULTILINE))

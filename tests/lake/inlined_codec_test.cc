@@ -54,8 +54,10 @@ TEST(InlinedCodec, SqlConstantsProveThemselves) {
 }
 
 TEST(InlinedCodec, ABackslashIsDoubledOnlyForDuckDb1) {
-  EXPECT_EQ(RespellStruct(R"({'a': 'C:\dir'})", /*is_from_duckdb_1=*/true), R"({'a': 'C:\\dir'})");
-  EXPECT_EQ(RespellStruct(R"({'a': 'C:\dir'})", /*is_from_duckdb_1=*/false), std::nullopt);
+  EXPECT_EQ(RespellStruct(R"({'a': 'a\\b'})", /*is_from_duckdb_1=*/true), R"({'a': 'a\\\\b'})");
+  EXPECT_EQ(RespellStruct(R"({'a': 'a\\b'})", /*is_from_duckdb_1=*/false), std::nullopt);
+  // No cast prints this backslash alone.
+  EXPECT_EQ(RespellStruct(R"({'a': 'C:\dir'})", /*is_from_duckdb_1=*/false), R"({'a': 'C:\\dir'})");
   EXPECT_EQ(RespellStruct("{'a': 'plain'}", /*is_from_duckdb_1=*/true), std::nullopt);
 }
 

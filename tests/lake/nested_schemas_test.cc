@@ -168,7 +168,7 @@ TEST_F(SchemasOfDuckLake10, LieInNone) {
   ExpectRefused(
       kNotNow,
       "schema \"sales\".\"europe\" cannot be created: this catalog is of an older DuckLake, "
-      "which has no schemas in schemas; `varve migrate` makes it one of 1.1",
+      "which has no schemas in schemas; `varve migrate --to=1.1` makes it one of 1.1",
       [&] { return tx().CreateSchema(sales, "europe").status(); });
   Commit();
   EXPECT_EQ(ChangesMade(1), "1 | created_schema:\"sales\" | - | - | -");

@@ -14,12 +14,12 @@ class RelocateTest(StoreTest):
                           "SELECT value FROM ducklake_metadata WHERE key = 'data_path'").split()[1]
 
     def test_a_bucket_that_does_not_exist_is_refused_even_without_files(self):
-        self.varve("init", "--catalog=lake", "--data-path=/old/")
+        self.varve("init", "--catalog=lake", "--data-path=/nowhere/old/")
         for target, code in ("s3://bucket/new/", "NoSuchBucket"), ("az://bucket/new/", "ContainerNotFound"):
             self.cloud.intercept = lambda r: error(404, code)
             for flags in [], ["--dry-run"]:
-                self.assertIn("its bucket does not exist", self.relocate(target, *flags, succeeds=False))
-        self.assertEqual(self.data_path(), "/old/")
+                self.assertIn(code, self.relocate(target, *flags, succeeds=False))
+        self.assertEqual(self.data_path(), "/nowhere/old/")
         self.cloud.requests.clear()
         self.relocate("s3://bucket/new/", "--skip-check")
         self.assertEqual((self.data_path(), self.cloud.requests), ("s3://bucket/new/", []))
@@ -28,7 +28,7 @@ class RelocateTest(StoreTest):
         self.make_lake_with_a_file("s3://bucket/old/")
         self.cloud.objects[f"old/{FILE}"] = b"PAR1"
         for target in "s3://bucket/new/", f"{self.home}/new/":
-            self.assertIn(f"{FILE}, which is still in s3://bucket/old/", self.relocate(target, succeeds=False))
+            self.assertIn(f"{FILE}; copy the files first", self.relocate(target, succeeds=False))
         self.cloud.objects[f"new/{FILE}"] = b"PA"
         self.assertIn("truncated", self.relocate("s3://bucket/new/", succeeds=False))
         self.cloud.objects[f"new/{FILE}"] = b"PAR1"
@@ -46,19 +46,13 @@ class RelocateTest(StoreTest):
             UPDATE ducklake_table_stats SET record_count = 1000, next_row_id = 1000, file_size_bytes = 4000; COMMIT""")
         self.cloud.objects = {f"new/main/t/{i}.parquet": b"PAR1" for i in range(999)}
         self.cloud.objects["old/main/t/999.parquet"] = b"PAR1"
-        self.assertIn("999.parquet, which is still in", self.relocate("s3://bucket/new/", succeeds=False))
+        self.assertIn("999.parquet; copy the files first", self.relocate("s3://bucket/new/", succeeds=False))
         self.assertIn(len(self.cloud.asked("/bucket/new/")), range(32, 65))
 
-    def test_a_target_that_this_machine_cannot_see_is_taken_with_a_warning(self):
+    def test_a_target_that_this_machine_cannot_see_needs_skip_check(self):
         self.make_lake_with_a_file(f"{self.home}/old/")
-        self.assertIn("1 of 1 sampled files are not there", self.relocate(f"{self.home}/new/"))
         self.cloud.intercept = lambda r: error(403, "AccessDenied")
-        for target in "s3://bucket/new/", "gs://bucket/new/", "hf://new/":
-            self.assertIn(f"{target} was not checked", self.relocate(target))
+        for target in f"{self.home}/new/", "s3://bucket/new/", "gs://bucket/new/", "hf://new/", "new/":
+            self.assertIn("pass --skip-check", self.relocate(target, succeeds=False))
+            self.relocate(target, "--skip-check")
             self.assertEqual(self.data_path(), target)
-
-    def test_a_relative_path_is_taken_with_a_warning(self):
-        self.varve("init", "--catalog=lake", "--data-path=/old/")
-        for flags in [], ["--skip-check"]:
-            self.assertIn("'new/' is relative", self.relocate("new", *flags))
-            self.assertNotIn("relative", self.relocate(f"{self.home}/new", *flags))

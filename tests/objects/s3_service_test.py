@@ -25,7 +25,7 @@ class ServiceTest(CloudTest):
                         AWS_EC2_METADATA_DISABLED="true")
 
     def init(self, url=URL, succeeds=True):
-        return self.varve("init", f"--catalog={url}", "--data-path=/data/", succeeds=succeeds)
+        return self.varve("init", f"--catalog={url}", "--data-path=/nowhere/data/", succeeds=succeeds)
 
     def test_transient_answers_to_any_write_are_repeated(self):
         kinds = [error(400, "RequestTimeout"), error(429, "TooManyRequests"), error(200, "InternalError")]
@@ -147,7 +147,7 @@ class ServiceTest(CloudTest):
         self.env.update(GS_ACCESS_KEY_ID="GOOG1", GS_SECRET_ACCESS_KEY=secret_of("GOOG1"))
         sample = pathlib.Path(__file__).parents[2] / "golden/data/ducklake-small"
         self.varve("import", "--heal", f"--from=csv:{sample}", "--catalog=lake")
-        self.varve("relocate", "gcs://bucket/data/", "--catalog=lake")
+        self.varve("relocate", "gcs://bucket/data/", "--skip-check", "--catalog=lake")
         self.serve()
         verify = ["verify", "--files", f"--server=127.0.0.1:{self.port}"]
         self.assertIn("gcs://bucket/data/", self.varve(*verify, succeeds=False))

@@ -21,7 +21,7 @@ class StoreTest(CloudTest):
                         AZURE_STORAGE_SERVICE_ENDPOINT=self.cloud.endpoint)
 
     def init(self, url=URL, succeeds=True):
-        return self.varve("init", f"--catalog={url}", "--data-path=/data/", succeeds=succeeds)
+        return self.varve("init", f"--catalog={url}", "--data-path=/nowhere/data/", succeeds=succeeds)
 
     def make_lake_with_a_file(self, data_path):
         """The file is main/t/0.parquet, and is in the catalog only."""
@@ -102,7 +102,7 @@ class DataPathTest(StoreTest):
 
     def test_a_missing_bucket_has_the_exit_code_for_not_found(self):
         self.cloud.intercept = lambda r: error(404, "NoSuchBucket")
-        for words in (["log", f"--catalog={URL}"], ["init", f"--catalog={URL}", "--data-path=/data/"],
+        for words in (["log", f"--catalog={URL}"], ["init", f"--catalog={URL}", "--data-path=/nowhere/data/"],
                       ["serve", "--catalog=lake", f"--store={URL}", "--listen=127.0.0.1:0"]):
             done = subprocess.run([VARVE, *words], env=self.env, cwd=self.home, capture_output=True, text=True)
             self.assertEqual(done.returncode, 4, done)
@@ -115,7 +115,7 @@ class DataPathTest(StoreTest):
         self.assertIn("any proxy", self.verify(succeeds=False))
 
     def test_every_scheme_of_duckdb(self):
-        self.make_lake_with_a_file("/data/")
+        self.make_lake_with_a_file("/nowhere/data/")
         for scheme in "s3a", "s3n", "r2":
             self.varve("relocate", f"{scheme}://bucket/{scheme}/", "--skip-check", "--catalog=lake")
             self.assertIn("1 error", self.verify(succeeds=False))

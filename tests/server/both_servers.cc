@@ -13,6 +13,7 @@
 #include "base/strings.h"
 #include "interchange/export.h"
 #include "interchange/import.h"
+#include "lake/files/ownership.h"
 
 namespace varve {
 namespace {
@@ -56,11 +57,13 @@ absl::Status BothServers::Start() {
       ImportCatalog("csv:" VARVE_SOURCE_DIR "/golden/data/ducklake-small", path).status());
   {
     VARVE_ASSIGN_OR_RETURN(const std::unique_ptr<Catalog> catalog, Catalog::Open(path));
+    VARVE_RETURN_IF_ERROR(Adopt(catalog.get()).status());
     VARVE_RETURN_IF_ERROR(
         ExportCatalog(catalog->Current(), StrCat("postgres:", conninfo), {.history = true})
             .status());
   }
-  VARVE_ASSIGN_OR_RETURN(service_, LakeService::Open({.catalog = path}));
+  VARVE_ASSIGN_OR_RETURN(service_,
+                         LakeService::Open({.catalog = path, .database_aliases = {database}}));
   VARVE_ASSIGN_OR_RETURN(server_, Server::Start(service_.get(), {.listen = "127.0.0.1:0"}));
   varve_port = server_->port();
   return absl::OkStatus();

@@ -50,7 +50,8 @@ class CommitWaitTest : public ::testing::Test {
     EXPECT_EQ(StateOf(Execute(holder_, InsertSnapshot(1))), "");
   }
   void WaitUntilTurnIsWanted() {
-    const std::shared_ptr<sql::Database> database = service_->Admit({}).value().database;
+    const std::shared_ptr<sql::Database> database =
+        service_->Admit({.database = "lake"}).value().database;
     while (!database->FindLake(kPublicSchema)->turn->IsWanted()) {
       std::this_thread::yield();
     }
@@ -106,7 +107,8 @@ TEST_F(CommitWaitTest, ManyWaitWithoutThreads) {
 TEST_F(CommitWaitTest, WhoHasLostARaceReadsWithTheTurnOnANewConnectionToo) {
   const std::string newest = "SELECT max(snapshot_id) FROM ducklake_snapshot";
   EXPECT_EQ(StateOf(Execute(Connect(server_->port()), InsertSnapshot(0))), "23505");
-  const std::shared_ptr<sql::Database> database = service_->Admit({}).value().database;
+  const std::shared_ptr<sql::Database> database =
+      service_->Admit({.database = "lake"}).value().database;
   while (database->lost_races().Of("ana@127.0.0.1").reading_turn() == absl::ZeroDuration()) {
     std::this_thread::yield();
   }
@@ -125,7 +127,8 @@ TEST_F(CommitWaitTest, WhoseNumberIsTakenHearsThatWithoutTheTurn) {
   Execute(late, "BEGIN ISOLATION LEVEL REPEATABLE READ");
   Execute(late, "SELECT max(snapshot_id) FROM ducklake_snapshot");
   EXPECT_EQ(StateOf(Execute(holder_, InsertSnapshot(1))), "");
-  const std::shared_ptr<sql::Database> database = service_->Admit({}).value().database;
+  const std::shared_ptr<sql::Database> database =
+      service_->Admit({.database = "lake"}).value().database;
   const sql::CommitTurn::Token turn =
       database->FindLake(kPublicSchema)->turn->Take(absl::Hours(1), nullptr);
   Execute(late, "SET statement_timeout = '1min'");

@@ -14,6 +14,7 @@
 #include "catalog/upkeep/scheduled_files.h"
 #include "interchange/export.h"
 #include "interchange/import.h"
+#include "lake/files/ownership.h"
 #include "lake/transaction.h"
 #include "lake/verify/verify.h"
 #include "server/lake_service.h"
@@ -31,7 +32,7 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::UnorderedElementsAre;
 
-// At snapshot 1 the lake has table s.t with one file, /lake/s/t/a.
+// At snapshot 1 the lake has table s.t with one file, /nowhere/lake/s/t/a.
 class FileSafetyTest : public ::testing::Test {
  protected:
   using Texts = std::vector<std::string>;
@@ -40,9 +41,13 @@ class FileSafetyTest : public ::testing::Test {
     CopyNewCatalog(dir_ / "lake");
     service_ = LakeService::Open({.catalog = dir_ / "lake"}).value();
     server_ = Server::Start(service_.get(), {.listen = "127.0.0.1:0"}).value();
-    catalog_ = service_->Admit({}).value().database->FindLake(kPublicSchema)->catalog.get();
+    catalog_ = service_->Admit({.database = "lake"})
+                   .value()
+                   .database->FindLake(kPublicSchema)
+                   ->catalog.get();
+    ASSERT_TRUE(Adopt(catalog_).ok());
     client_ = Connect(server_->port());
-    Run("UPDATE ducklake_metadata SET value = '/lake/' WHERE key = 'data_path'");
+    Run("UPDATE ducklake_metadata SET value = '/nowhere/lake/' WHERE key = 'data_path'");
     CommitSnapshot(
         1,
         "INSERT INTO ducklake_schema VALUES (1, gen_random_uuid(), 1, NULL, 's', 's/', true);"
@@ -217,7 +222,7 @@ TEST_F(FileSafetyTest, TwoTransactionsCannotLeaveASharedFileToEachOther) {
 
 // Earlier releases stored such rows.
 TEST_F(FileSafetyTest, AStoredQueueRowOfALiveFileIsWithheldOnEveryPath) {
-  Run(Schedule(7, "/lake/s/t/a"));
+  Run(Schedule(7, "/nowhere/lake/s/t/a"));
   EXPECT_THAT(Deletable(), IsEmpty());
   EXPECT_THAT(Holders(), ElementsAre("a file row"));
   EXPECT_THAT(
@@ -241,9 +246,9 @@ TEST_F(FileSafetyTest, APathThatWasScheduledTwiceIsHeldByItsLaterRow) {
 TEST_F(FileSafetyTest, ACloneDeletesOnlyInItsOwnDataPath) {
   Run("INSERT INTO ducklake_metadata VALUES ('varve_clone_of', 'origin', NULL, NULL);"
       "UPDATE ducklake_data_file SET path = '/origin/a', path_is_relative = false");
-  Run(Schedule(7, "/origin/stored") + Schedule(8, "/lake/own"));
+  Run(Schedule(7, "/origin/stored") + Schedule(8, "/nowhere/lake/own"));
   MergeFiles("/origin/a");
-  EXPECT_THAT(Deletable(), ElementsAre("/lake/own"));
+  EXPECT_THAT(Deletable(), ElementsAre("/nowhere/lake/own"));
   EXPECT_THAT(Run("SELECT path FROM varve.held_files"), ElementsAre("/origin/stored"));
 }
 
@@ -312,9 +317,10 @@ TEST_F(FileSafetyTest, VerifyReportsMissingFilesOfRetainedSnapshots) {
   Run(AddFile(1, "b"));
   DropSchema(2);
   const VerifyOptions only_b = {
-      .file_exists = [](const std::string& path) { return path == "/lake/s/t/b"; }};
-  EXPECT_THAT(Errors(only_b),
-              Contains("file-missing: /lake/s/t/a is missing; it is needed from snapshot 1 to 1"));
+      .file_exists = [](const std::string& path) { return path == "/nowhere/lake/s/t/b"; }};
+  EXPECT_THAT(
+      Errors(only_b),
+      Contains("file-missing: /nowhere/lake/s/t/a is missing; it is needed from snapshot 1 to 1"));
   EXPECT_EQ(Errors(only_b).size(), Errors().size() + 1);
   KeepLast(1);
   EXPECT_THAT(Errors(only_b), IsEmpty());

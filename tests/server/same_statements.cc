@@ -27,6 +27,8 @@ std::vector<std::string> Answers(uint16_t port, const Statements& statements) {
     if (told.size() > 1 && told[0].starts_with("T") && told[1].starts_with("E")) {
       told.erase(told.begin());
     }
+    // Varve reports this setting as PostgreSQL 18 does, for connection pools.
+    std::erase_if(told, [](const std::string& line) { return line.starts_with("S search_path="); });
     answers.push_back(StrCat(statement, "\n", StrJoin(told, "\n")));
   }
   return answers;

@@ -14,6 +14,7 @@
 #include "interchange/export.h"
 #include "interchange/import.h"
 #include "interchange/postgres/postgres_connection.h"
+#include "lake/files/ownership.h"
 #include "sql/values/sql_error.h"
 #include "tests/interchange/postgres_server.h"
 #include "tests/seed.h"
@@ -84,8 +85,9 @@ TEST(RandomQueries, AreAnsweredAsByPostgres) {
     const size_t name = conninfo->find("dbname=") + 7;
     conninfo->replace(name, std::min(conninfo->find(' ', name), conninfo->size()) - name,
                       "questions");
-    const auto catalog = Catalog::Open(path, {.read_only = true});
+    const auto catalog = Catalog::Open(path);
     ASSERT_TRUE(catalog.ok()) << catalog.status();
+    ASSERT_TRUE(Adopt(catalog->get()).ok());  // otherwise computed rows hold its files
     const auto exported = ExportCatalog(
         (*catalog)->Current(), StrCat("postgres:", *conninfo, "?schema=lake"), {.history = true});
     ASSERT_TRUE(exported.ok()) << exported.status();

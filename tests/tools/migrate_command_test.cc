@@ -49,14 +49,14 @@ class MigrateCommand : public ::testing::Test {
 };
 
 TEST_F(MigrateCommand, SaysWhatItWouldDoAndDoesIt) {
-  const Outcome planned = Run({"migrate", "--dry-run", "--format=csv"});
+  const Outcome planned = Run({"migrate", "--to=1.1", "--dry-run", "--format=csv"});
   EXPECT_EQ(planned.exit_code, 0) << planned.err;
   EXPECT_THAT(Lines(planned.out),
               Contains("1.1,16,tables of inlined rows whose own columns get other names"));
   EXPECT_THAT(planned.err, HasSubstr("would be migrated from DuckLake 1.0 to 1.1"));
   EXPECT_EQ(Version(), "value\n1.0\n");
 
-  const Outcome done = Run({"migrate", "--format=csv"});
+  const Outcome done = Run({"migrate", "--to=1.1", "--format=csv"});
   EXPECT_EQ(done.exit_code, 0) << done.err;
   EXPECT_EQ(done.out, planned.out);
   EXPECT_THAT(done.err, StartsWith("migrated from DuckLake 1.0 to 1.1"));
@@ -64,19 +64,19 @@ TEST_F(MigrateCommand, SaysWhatItWouldDoAndDoesIt) {
   EXPECT_THAT(Run({"audit", "--limit=1"}).out, HasSubstr("migrate"));
   EXPECT_EQ(Run({"verify"}).exit_code, 0);
 
-  const Outcome again = Run({"migrate"});
+  const Outcome again = Run({"migrate", "--to=1.1"});
   EXPECT_EQ(again.exit_code, 0);
   EXPECT_THAT(Lines(again.out),
               ElementsAre("the catalog is at DuckLake 1.1 already: there is nothing to do"));
 }
 
 TEST_F(MigrateCommand, RefusesTheWayBackAndVersionsThereAreNot) {
-  ASSERT_EQ(Run({"migrate"}).exit_code, 0);
-  const Outcome back = Run({"migrate", "--to=1.0"});
+  ASSERT_EQ(Run({"migrate", "--to=1.1"}).exit_code, 0);
+  const Outcome back = Run({"migrate", "--to=1.1", "--to=1.0"});
   EXPECT_EQ(back.exit_code, 11);
   EXPECT_THAT(back.err, HasSubstr("no way back"));
   EXPECT_THAT(Lines(back.err), SizeIs(1));
-  const Outcome unknown = Run({"migrate", "--to=2.0"});
+  const Outcome unknown = Run({"migrate", "--to=1.1", "--to=2.0"});
   EXPECT_EQ(unknown.exit_code, 2);
   EXPECT_THAT(unknown.out, IsEmpty());
 }
@@ -87,7 +87,7 @@ TEST_F(MigrateCommand, LeavesAnExportForOlderClients) {
     return Run(flags).exit_code;
   };
   ASSERT_EQ(export_as("before", {"--history"}), 0);
-  ASSERT_EQ(Run({"migrate"}).exit_code, 0);
+  ASSERT_EQ(Run({"migrate", "--to=1.1"}).exit_code, 0);
   ASSERT_EQ(export_as("after", {"--history", "--ducklake-version=1.0"}), 0);
   EXPECT_EQ(export_as("other", {"--ducklake-version=0.4"}), 11);
   for (const auto& entry : std::filesystem::directory_iterator(path_ + "/before")) {

@@ -59,9 +59,10 @@ class Shell {
   std::string exports_;
 };
 
-// Sizes of files differ by a few bytes from run to run.
+// Sizes of files differ by a few bytes from run to run, and so do the times of a hold.
 std::string WithoutSizes(const std::string& text) {
-  return std::regex_replace(text, std::regex("[0-9.]+ [KM]iB"), "N KiB");
+  const std::string held = std::regex_replace(text, std::regex("'export/.* until .*"), "a hold");
+  return std::regex_replace(held, std::regex("[0-9.]+ [KM]iB"), "N KiB");
 }
 
 class Pages : public ::testing::TestWithParam<const char*> {};

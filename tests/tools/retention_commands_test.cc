@@ -218,7 +218,7 @@ TEST_F(RetentionCommands, GcCutsTheChangeFeed) {
   MustRun({"unpin", "a"});
   const Outcome outcome = MustRun({"gc", "apply", "--changes-retention=1"});
   EXPECT_THAT(outcome.out, HasSubstr("nothing to expire: snapshots are retained from 0"));
-  EXPECT_THAT(outcome.out, HasSubstr("the change feed begins at csn 3, before at 1"));
+  EXPECT_THAT(outcome.out, HasSubstr("the change feed begins at csn 4, before at 1"));
   EXPECT_THAT(MustRun({"gc", "apply", "--changes-retention=all", "--keep-last=5"}).out,
               ::testing::Not(HasSubstr("change feed")));
 }

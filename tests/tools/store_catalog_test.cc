@@ -49,7 +49,9 @@ TEST_F(StoreCatalog, IsFilledReadAndChangedFromAnywhere) {
 }
 
 TEST_F(StoreCatalog, IsHadAgainAsItStoodAfterASlot) {
-  ASSERT_EQ(Run("ana", {"import", StrCat("--from=csv:", SmallCatalogSource())}).exit_code, 0);
+  ASSERT_EQ(Run("ana", {"import", "--keep-anomalies", StrCat("--from=csv:", SmallCatalogSource())})
+                .exit_code,
+            0);
   const std::vector<std::string> before =
       Lines(Run("ana", {"log", "--slots", "--limit=1", "--format=csv"}).out);
   ASSERT_EQ(before.size(), 2U);
@@ -93,7 +95,7 @@ TEST_F(StoreCatalog, CommitsThatNeverGotThereAreNamedByTheDoctor) {
 TEST_F(StoreCatalog, IsBegunByInitAndChangedBySql) {
   ExpectError(Run("ana", {"pin", "early"}), 4, HasSubstr("there is no lake at"));
   ExpectError(Run("ana", {"init"}), 2, HasSubstr("needs --data-path"));
-  ASSERT_EQ(Run("ana", {"init", "--data-path=/lake/"}).exit_code, 0);
+  ASSERT_EQ(Run("ana", {"init", "--data-path=/nowhere/lake/"}).exit_code, 0);
   const Outcome made = Run(
       "ana", {"sql", "-c", "CREATE TABLE t (i int); CREATE SCHEMA s; CREATE TABLE s.t (i int)"});
   ASSERT_EQ(made.exit_code, 0) << made.err;
@@ -110,7 +112,7 @@ TEST_F(StoreCatalog, IsBegunByInitAndChangedBySql) {
     const ServedCatalog follower(
         {StrCat("--catalog=", dir_ / "alone"), StrCat("--store=", store_), "--follow"});
   }
-  EXPECT_THAT(RunVarve(dir_ / "alone", {"pin", "p"}).err, HasSubstr("are not replicated"));
+  EXPECT_THAT(RunVarve(dir_ / "alone", {"pin", "p"}).err, HasSubstr("would never reach that log"));
   ExpectError(Run("ana", {"serve"}), 2, HasSubstr("--catalog=DIRECTORY --store=file:"));
 }
 
@@ -127,7 +129,7 @@ TEST_F(StoreCatalog, OfAnotherKindIsNotTakenForADirectory) {
 }
 
 TEST_F(StoreCatalog, IsNeverAnsweredFromACopyThatIsOutOfDate) {
-  ASSERT_EQ(Run("ana", {"init", "--data-path=/lake/"}).exit_code, 0);
+  ASSERT_EQ(Run("ana", {"init", "--data-path=/nowhere/lake/"}).exit_code, 0);
   ASSERT_EQ(Run("ana", {"checkpoint", "create", dir_ / "backup"}).exit_code, 0);
   ASSERT_EQ(Run("ana", {"pin", "release"}).exit_code, 0);
   std::filesystem::remove_all(dir_ / "store/base");
@@ -144,7 +146,7 @@ TEST_F(StoreCatalog, IsNeverAnsweredFromACopyThatIsOutOfDate) {
 }
 
 TEST_F(StoreCatalog, IsReadAsItIsNowBesideACommandThatKeepsTheCopy) {
-  ASSERT_EQ(Run("ana", {"init", "--data-path=/lake/"}).exit_code, 0);
+  ASSERT_EQ(Run("ana", {"init", "--data-path=/nowhere/lake/"}).exit_code, 0);
   std::vector<std::unique_ptr<CatalogLock>> kept;
   for (const auto& copy : std::filesystem::directory_iterator(dir_ / "ana/varve")) {
     if (copy.path().extension() != ".opening") {

@@ -64,19 +64,19 @@ std::vector<std::string> Entries(const std::string& directory) {
 TEST(Init, MakesACatalogWithTheBootstrapRows) {
   const TempDir dir;
   const std::string catalog = dir / "new";
-  const Outcome init = RunVarve(catalog, {"init", "--data-path=/lake", "--encrypted"});
+  const Outcome init = RunVarve(catalog, {"init", "--data-path=/nowhere/lake", "--encrypted"});
   EXPECT_EQ(init.exit_code, 0) << init.err;
   EXPECT_THAT(init.err, testing::StartsWith(StrCat("created an empty catalog at ", catalog, "\n")));
   EXPECT_THAT(init.out, IsEmpty());
   EXPECT_EQ(RunVarve(catalog, {"ls", "schemas", "--format=csv"}).out,
-            "schema,path,tables,views\nmain,/lake/main/,0,0\n");
+            "schema,path,tables,views\nmain,/nowhere/lake/main/,0,0\n");
   EXPECT_THAT(RunVarve(catalog, {"log", "--format=csv"}).out,
               MatchesRegex("id,time,author,message,changes,committer\n0,[0-9 .:+-]+,\\\\N,\\\\N,"
                            "\"created_schema:\"\"main\"\"\",\\\\N\n"));
   const Outcome settings =
       RunVarve(catalog, {"scan", "metadata", "--columns=key,value",
                          "--where=key in ('data_path', 'encrypted')", "--format=csv"});
-  EXPECT_EQ(settings.out, "key,value\ndata_path,/lake/\nencrypted,true\n");
+  EXPECT_EQ(settings.out, "key,value\ndata_path,/nowhere/lake/\nencrypted,true\n");
   EXPECT_EQ(RunVarve(catalog, {"verify"}).exit_code, 0);
 }
 
@@ -92,7 +92,8 @@ TEST(Init, RefusesAPathThatIsTaken) {
 
 TEST(Progress, IsShownOnATerminalOnly) {
   const TempDir dir;
-  const std::vector<std::string> words = {"import", StrCat("--from=csv:", SmallCatalogSource())};
+  const std::vector<std::string> words = {"import", "--heal",
+                                          StrCat("--from=csv:", SmallCatalogSource())};
   const Outcome on_terminal = RunVarve(dir / "a", words, {.stderr_is_terminal = true});
   EXPECT_EQ(on_terminal.exit_code, 0) << on_terminal.err;
   EXPECT_THAT(on_terminal.err, StartsWith("\r\x1b[Kreading"));
@@ -107,18 +108,20 @@ TEST(Progress, IsShownOnATerminalOnly) {
 TEST(ImportExport, OfTheWholeHistoryIsTheIdentity) {
   const TempDir dir;
   const std::string unhealed = dir / "unhealed";
+  // The exit code tells of the wrong statistics that DuckDB has left.
   ASSERT_EQ(RunVarve(unhealed, {"import", StrCat("--from=csv:", SmallCatalogSource())}).exit_code,
-            0);
+            1);
   for (const std::string kind : {"csv", "sqlite"}) {
     const std::string target = StrCat(kind, ":", dir / StrCat("export-", kind));
-    const Outcome exported = RunVarve(unhealed, {"export", StrCat("--to=", target), "--history"});
+    const Outcome exported =
+        RunVarve(unhealed, {"export", StrCat("--to=", target), "--history", "--hold=none"});
     EXPECT_EQ(exported.exit_code, 0) << exported.err;
     EXPECT_EQ(exported.err, "exported the whole history: 650 rows of 46 relations\n");
     EXPECT_THAT(exported.out, IsEmpty());
 
     const std::string copy = dir / StrCat("copy-", kind);
     const Outcome imported = RunVarve(copy, {"import", StrCat("--from=", target)});
-    EXPECT_EQ(imported.exit_code, 0) << imported.err;
+    EXPECT_EQ(imported.exit_code, 1) << imported.err;
     EXPECT_THAT(
         imported.err,
         StartsWith("imported 650 rows of 46 relations, up to snapshot 93, from a catalog of "
@@ -140,8 +143,10 @@ TEST(Export, OfASnapshotHoldsThatStateAlone) {
   EXPECT_THAT(exported.err, StartsWith("exported the state at snapshot 20: "));
   const std::string copy = dir / "copy";
   ASSERT_EQ(RunVarve(copy, {"import", StrCat("--from=csv:", target)}).exit_code, 0);
-  EXPECT_EQ(RunVarve(copy, {"ls", "tables", "--format=csv"}).out,
-            RunVarve(SmallCatalog(), {"ls", "tables", "--at=20", "--format=csv"}).out);
+  for (const char* listed : {"columns", "files"}) {
+    EXPECT_EQ(RunVarve(copy, {"ls", listed, "--format=csv"}).out,
+              RunVarve(SmallCatalog(), {"ls", listed, "--at=20", "--format=csv"}).out);
+  }
   EXPECT_THAT(Lines(RunVarve(copy, {"log", "--format=csv"}).out), SizeIs(2));
 }
 
@@ -256,16 +261,17 @@ TEST(Places, GetTheFoldersAboveThem) {
     EXPECT_TRUE(fs::exists(dir / made)) << made;
   };
   expect_made(dir / "a/b/new", {"init"}, "a/b/new/VARVE");
-  expect_made(dir / "c/d/new", {"import", StrCat("--from=csv:", SmallCatalogSource())},
+  expect_made(dir / "c/d/new", {"import", "--heal", StrCat("--from=csv:", SmallCatalogSource())},
               "c/d/new/VARVE");
   expect_made(small, {"export", StrCat("--to=csv:", dir / "e/f/out/")}, "e/f/out/schema.sql");
   expect_made(small, {"export", StrCat("--to=sqlite:", dir / "g/h/lake.db")}, "g/h/lake.db");
   expect_made(small, {"checkpoint", "create", dir / "i/j/copy"}, "i/j/copy/CHECKPOINT");
   expect_made("", {"checkpoint", "restore", dir / "i/j/copy", "--to", dir / "k/l/back"},
               "k/l/back/VARVE");
-  expect_made(small, {"clone", dir / "m/n/trial"}, "m/n/trial/VARVE");
+  expect_made(small, {"clone", dir / "m/n/trial", "--read-only"}, "m/n/trial/VARVE");
   for (const std::string folder : {"a/b", "c/d", "e/f", "g/h", "i/j", "k/l", "m/n"}) {
-    EXPECT_THAT(Entries(dir / folder), SizeIs(1)) << folder;
+    const bool has_data_folder = folder == "a/b" || folder == "m/n";
+    EXPECT_THAT(Entries(dir / folder), SizeIs(has_data_folder ? 2 : 1)) << folder;
   }
 }
 
@@ -312,7 +318,7 @@ TEST(Export, LeavesWhatAnotherOneIsWritingThere) {
 TEST(Clone, IsALakeOfItsOwn) {
   const TempDir dir;
   const std::string clone = dir / "clone";
-  const Outcome made = RunVarve(SmallCatalog(), {"clone", clone});
+  const Outcome made = RunVarve(SmallCatalog(), {"clone", clone, "--read-only"});
   EXPECT_EQ(made.exit_code, 0) << made.err;
   EXPECT_THAT(made.err, HasSubstr(StrCat("new files go to ", clone, ".files/\n")));
   const std::string uuid = Lines(RunVarve(SmallCatalog(), {"stats"}).out)[0];
@@ -322,7 +328,7 @@ TEST(Clone, IsALakeOfItsOwn) {
   EXPECT_EQ(RunVarve(clone, {"verify"}).exit_code, 0);
   EXPECT_EQ(RunVarve(SmallCatalog(), {"clone", clone}).exit_code, 9);
   EXPECT_EQ(RunVarve(SmallCatalog(), {"clone", dir / "other", "--data-path=/"}).exit_code, 2);
-  EXPECT_THAT(Entries(dir.path()), ElementsAre("clone"));
+  EXPECT_THAT(Entries(dir.path()), ::testing::UnorderedElementsAre("clone", "clone.files"));
 }
 
 TEST(Source, ThatIsNotThere) {

@@ -159,8 +159,8 @@ def check_refs(page, run):
     run("sql", "-c", f"UPDATE ducklake_table SET table_name = '{MARKUP}' WHERE table_name = 'customers';"
         "CALL varve.create_tag('20', snapshot => 20); CALL varve.create_branch('ci/pr-1');"
         "CALL varve.create_branch('done');"
-        f"""CALL varve.restore('sales."{MARKUP}"', to_snapshot => 90, ref => 'ci/pr-1');"""
-        f"""CALL varve.restore('sales."{MARKUP}"', to_snapshot => 90, ref => 'done'); CALL varve.merge('done');"""
+        f"""CALL varve.restore('sales."{MARKUP}"', to_snapshot => 90, metadata_only => true, ref => 'ci/pr-1');"""
+        f"""CALL varve.restore('sales."{MARKUP}"', to_snapshot => 90, metadata_only => true, ref => 'done'); CALL varve.merge('done');"""
         "CALL varve.create_branch('rescue'); CALL varve.undrop('gone.t', ref => 'rescue')")
     page.open("#lake/tables").shows("12 tables").choose("rescue").shows("13 tables", "gone.t")
     page.has("location.hash", "#lake/tables?ref=rescue")
@@ -193,7 +193,7 @@ def check_branch_actions(page, run):
         page.open("#lake/branches").shows("Create branch from main")
         page.use(f"element('main input[placeholder=load-17]').value = '{name}'; element('main p button').click()")
         page.shows(f"{name} branch 0 0")
-    run("restore", "sales.customers", "--to=90", "--ref=fix")
+    run("restore", "sales.customers", "--to=90", "--ref=fix", "--metadata-only")
     page.open("#lake/diff/fix").shows("No conflicts", "sales.customers")
     press("Merge...").shows("would be merged").confirm("Merge branch").shows("fix merge", "was merged").close_dialog()
     page.open("#lake/diff/other").shows("No changes")
@@ -253,9 +253,9 @@ def check_first_lake(browser, varve, source, lakes):
         subprocess.run([varve, *words], check=True, stdout=subprocess.DEVNULL, text=True, **options)
 
     lakes.mkdir()
-    run("import", f"--from=csv:{source}", f"--catalog={lakes}/a")
+    run("import", "--keep-anomalies", f"--from=csv:{source}", f"--catalog={lakes}/a")
     shutil.copytree(lakes / "a", lakes / "b")
-    run("import", f"--from=csv:{source}-1.1", f"--catalog={lakes}/c")
+    run("import", "--keep-anomalies", f"--from=csv:{source}-1.1", f"--catalog={lakes}/c")
     run("user", "add", "boss", "--role=admin", f"--lakes={lakes}", input="secret\n")
     with serving(varve, f"--lakes={lakes}") as (origin, address, _):
         for lake, text in [("a", "CREATE USER ana PASSWORD 'secret'; GRANT CONNECT ON DATABASE a TO ana"),
@@ -298,7 +298,7 @@ def main():
         def run(*words):
             subprocess.run([varve, *words, f"--catalog={catalog}"], check=True, stdout=subprocess.DEVNULL)
 
-        run("import", f"--from=csv:{source}")
+        run("import", "--keep-anomalies", f"--from=csv:{source}")
         with contextlib.closing(Browser(browser, f"{folder}/profile")) as tab:
             with serving(varve, f"--catalog={catalog}") as (origin, _, _):
                 page = Page(tab, origin)
@@ -309,7 +309,7 @@ def main():
                 check_refs(page, run)
                 check_rights(page, run)
             shutil.rmtree(catalog)
-            run("import", f"--from=csv:{source}")
+            run("import", "--keep-anomalies", f"--from=csv:{source}")
             with serving(varve, f"--catalog={catalog}") as (origin, address, pid):
                 check_undrop(Page(tab, origin))
                 check_branch_actions(Page(tab, origin), run)

@@ -18,6 +18,7 @@
 #include "catalog/catalog_state.h"
 #include "iceberg/served_folders.h"
 #include "iceberg/sweep.h"
+#include "lake/files/storage_access.h"
 #include "server/replies.h"
 #include "sql/transaction/chosen_lake.h"
 #include "sql/transaction/database.h"
@@ -162,6 +163,9 @@ HttpResponse RestCatalog::AnswerIn(const std::string& warehouse, const HttpReque
     const Json overrides = {{"prefix", absl::WebSafeBase64Escape(warehouse)}};
     return JsonBody(
         {{"defaults", Json::object()}, {"overrides", overrides}, {"endpoints", kEndpoints}});
+  }
+  if (service_.WorkerProgramOf(service_.LakeOf(*login)).empty()) {
+    return ErrorBody(400, MessageOf(RefuseWithoutStorage("serve Iceberg tables")));
   }
   const LogScope scope(&login->database, &login->user);
   ServeOptions options = options_;

@@ -123,7 +123,7 @@ absl::Status HeldFileRows(const VarveContext& context, RowWriter* rows) {
   std::ranges::stable_sort(holders, {}, &FileHolder::csn);
   VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership,
                          ReadOwnershipIfSeen(*context.catalog, context.view));
-  if (ownership.binds_clients) holders.push_back(*ownership.holder);
+  if (ownership.holder.has_value()) holders.push_back(*ownership.holder);
   VARVE_ASSIGN_OR_RETURN(holders.emplace_back(),
                          HolderOfOtherLakes(*context.catalog, context.view));
   VARVE_ASSIGN_OR_RETURN(const std::vector<QueuedFile> queue,

@@ -93,7 +93,7 @@ def check_export(lake, conninfo):
     """`conninfo` is of an empty database. The server has stopped maintaining the lake."""
     lake.attach(lake.main)  # a rewrite caches later definitions for earlier snapshots
     expected = read_all_snapshots(lake, lake.main)
-    lake.varve("export", "--history", f"--to=postgres:{conninfo}")
+    lake.varve("export", "--history", "--without-refs", "--hold=none", f"--to=postgres:{conninfo}")
     exported = Ref("exported", State(), alias="exported")
     attach = f"ATTACH 'ducklake:postgres:{conninfo}' AS exported"
     lake.duck.sql(attach)

@@ -182,7 +182,7 @@ def clone(lake, rng):
     held = hold(lake, "clone", lake.model.head)
     lake.varve("tag", "create", held)  # the pin holds no file of the clone's earlier snapshots
     name = f"lake{lake.serial()}"
-    lake.varve("clone", lake.server.catalog(name), f"--data-path={lake.server.data_path(name)}/")
+    lake.varve("clone", lake.server.catalog(name), f"--data-path={lake.server.data_path(name)}/", "--read-only")
     lake.server.data_path(name).mkdir(exist_ok=True)  # for maintenance, which may write first
     lake.world.add_lake(name, lake.model.clone())
 

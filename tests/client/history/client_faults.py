@@ -45,6 +45,7 @@ LINES = {
     "inlined-date-unreadable": ("2.0",),
     # No history draws the statements that meet the remaining faults.
     "decimal-widened-twice": ("1.5", "2.0"),
+    "merge-into-new-rows": ("1.5", "2.0"),
     "flush-in-two-time-zones": ("1.5",),
     "nan-in-earlier-row-group": ("1.5",),
     "added-file-deleted": ("1.5",),
@@ -97,7 +98,9 @@ def is_struct_between_inlined_inserts(change, earlier):
 
 
 def is_inlined_floats_widened(change, earlier):
-    return any(column.type == "FLOAT" for column in widened(change)) and inlines(earlier)
+    """A catalog cannot tell whether the rows or the widening came first, so Varve refuses both orders."""
+    changes = [*earlier, change]
+    return any(column.type == "FLOAT" for each in changes for column in widened(each)) and inlines(changes)
 
 
 def is_new_float_default_widened(change, earlier):
@@ -162,9 +165,10 @@ def explains_failed_rewrite(shell, message):
             and bool(re.search("inlined-data aggregates.*column", message)))
 
 
-def explains_refused_flush(shell, message):
-    """../commit_path_test.py shows that the flushes of DuckDB 1.5 which this rule refuses do harm."""
-    return shell.version < (2, 0) and "guard rule flush-positions" in message
+def explains_refusal(shell, message):
+    """../client_faults_test.py and ../commit_path_test.py show the harm of what these rules refuse of DuckDB 1.5."""
+    return shell.version < (2, 0) and any(f"guard rule {rule}" in message for rule in (
+        "flush-positions", "sorted-merge-row-ids", "default-lost-after-widening"))
 
 
 def spoils_compaction(model):

@@ -132,7 +132,7 @@ class Lake:
         try:
             return self.duck.sql(statements)
         except CommandError as error:
-            if client_faults.explains_refused_flush(self.duck, error.message):
+            if client_faults.explains_refusal(self.duck, error.message):
                 raise Refused(" ".join(error.message.splitlines()[:2])) from error
             raise
 

@@ -35,7 +35,7 @@ SETTINGS = {"encrypt": 0.15, "stop_inlining": 0.2, "start_deletion_vectors": 0.2
 SET_UPS = ("shared_log", "format_1_0")
 FORMAT_1_0_SHARE = 0.5  # of the plans, those whose lake has DuckLake's format 1.0 even if the client knows a newer one
 
-SERVER_FLAGS = ("--write-delete-files",)
+SERVER_FLAGS = ()
 
 # A plan with an outage runs on a replicated server.
 ALL_STEPS = sorted(STEPS.keys() - {"outage", "serve_copy", "empty_copy"})

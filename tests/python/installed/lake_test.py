@@ -354,9 +354,8 @@ def test_what_is_no_argument_is_refused(lake):
         lake.run("export", to="csv:out")
 
 
-def test_a_command_passes_its_warnings_on(lake, tmp_path):
-    next(tmp_path.rglob("*.parquet")).unlink()
-    with pytest.warns(UserWarning, match="files are not there"):
+def test_a_relocation_to_a_mistyped_path_is_refused(lake):
+    with pytest.raises(varvelake.Refused, match="files are not there"):
         lake.run("relocate", "typo")
 
 

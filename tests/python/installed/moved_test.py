@@ -189,6 +189,7 @@ def test_a_copy_below_the_data_path_of_its_original_is_spared(tmp_path, ignored)
     with varvelake.open(tmp_path / "b.varve") as copy:
         copy.run("relocate", tmp_path / "a/b")
     with varvelake.open(tmp_path / "a.varve") as lake:
+        lake.run("adopt")  # until then it deletes no orphan at all, because the copy was opened in its data path
         with pytest.raises(duckdb.Error, match="another lake has files"):
             delete_orphans(lake)
         with pytest.warns(UserWarning, match="what a copy needs"):

@@ -127,7 +127,7 @@ class InlinedTablesTest(unittest.TestCase):
         # An import declares no types of PostgreSQL, so the server derives them.
         self.server.varve("export", f"--to=csv:{self.server.folder}/csv", "--history")
         for lake, source in ("copy", self.server.folder / "csv"), ("newer", ROOT / "golden/data/ducklake-small-1.1"):
-            varve("import", f"--from=csv:{source}", f"--catalog={self.server.catalog(lake)}")
+            varve("import", "--keep-anomalies", f"--from=csv:{source}", f"--catalog={self.server.catalog(lake)}")
             self.assert_described_as_listed(lake)
 
     def test_a_user_who_may_not_read_inlined_deletes_learns_that_they_exist(self):

@@ -5,7 +5,7 @@ import random
 import tempfile
 from pathlib import Path
 
-from tests.server.effects.dump_test import CopyingTest
+from tests.server.effects.dump_test import RESTORE_ALL, CopyingTest
 from tests.server.effects.dumps import OWN_OBJECTS
 
 AS_A_DUMP = "SELECT set_config('search_path', '', false); SET row_security = off;"
@@ -25,7 +25,7 @@ class DumpOptionsTest(CopyingTest):
 
     def dumped_lake(self, more=""):
         self.lake = self.sample_lake()
-        self.assertNotIsInstance(self.session(self.lake)("SELECT * FROM varve.restore_all(to_snapshot => 20)"), str)
+        self.assertNotIsInstance(self.session(self.lake)(RESTORE_ALL), str)
         self.tools.psql(self.lake, OWN_OBJECTS + more)
         self.expected = self.tools.text(self.lake)
         self.dump = self.tools.dump(self.lake, self.folder, "--jobs=3")

@@ -9,6 +9,7 @@ from tests.server.effects.fixture import PROGRAMS, ComparedTest
 
 SAMPLE = Path(__file__).parents[3] / "golden/data/ducklake-small"
 QUEUE = "ducklake_files_scheduled_for_deletion"
+RESTORE_ALL = "SELECT * FROM varve.restore_all(to_snapshot => 20, metadata_only => true)"
 
 
 class CopyingTest(ComparedTest):
@@ -28,7 +29,10 @@ class CopyingTest(ComparedTest):
         return self.connect(database, dbname=database.rpartition("=")[2])
 
     def sample_lake(self):
-        varve("import", f"--from=csv:{SAMPLE}", f"--catalog={self.server.catalog(self.database + '_sample')}")
+        varve("import", "--keep-anomalies", f"--from=csv:{SAMPLE}",
+              f"--catalog={self.server.catalog(self.database + '_sample')}")
+        # These snapshots have a bucket partitioning over older rows, which pg_dump is refused.
+        self.server.varve("expire", 58, 59, lake=self.database + "_sample")
         return self.new_database(self.varve, "sample")
 
 
@@ -37,7 +41,7 @@ class DumpTest(CopyingTest):
         lake = self.sample_lake()
         sql = self.session(lake)
         self.assertNotIn("varve_", self.tools.text(lake, "--schema-only"))
-        self.assertNotIsInstance(sql("SELECT * FROM varve.restore_all(to_snapshot => 20)"), str)
+        self.assertNotIsInstance(sql(RESTORE_ALL), str)
         theirs, back, ours = (self.new_database(self.postgres, "a"), self.new_database(self.varve, "b"),
                               self.new_database(self.varve, "c"))
         self.tools.copy(lake, theirs, "plain")
@@ -60,7 +64,7 @@ class DumpTest(CopyingTest):
 
     def test_a_dump_of_an_export_restores_and_exports_again(self):
         lake = self.sample_lake()
-        self.assertNotIsInstance(self.session(lake)("SELECT * FROM varve.restore_all(to_snapshot => 20)"), str)
+        self.assertNotIsInstance(self.session(lake)(RESTORE_ALL), str)
         first, second = self.new_database(self.postgres, "a"), self.new_database(self.postgres, "b")
         self.server.varve("export", "--history", f"--to=postgres:{first}", lake=self.database + "_sample")
         self.tools.copy(first, self.new_database(self.varve, "back"))

@@ -169,7 +169,7 @@ class UniqueIndexTest(ComparedTest):
         self.assertEqual(sql(f"{LIVE_NAMES}; {new_table(1, 't')}"), [])
         files, copy = f"csv:{self.server.folder}/{self.database}.csv", "copy" + self.database
         self.server.varve("export", "--history", f"--to={files}", lake="lake" + self.database)
-        self.server.varve("import", f"--from={files}", lake=copy)
+        self.server.varve("import", f"--from={files}", "--keep-anomalies", lake=copy)
         self.assertEqual(self.connect(self.varve, dbname=copy)(new_table(2, "t")), "23505")
 
     def test_a_promoted_follower_enforces_the_index(self):
