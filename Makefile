@@ -19,7 +19,7 @@ BENCH ?= .
 # Which files of tests/ecosystem run: a pattern, without _test.py.
 TESTS ?= *
 
-# How long the soak test runs, in minutes.
+# How long the soak test runs in each of its two configurations, in minutes.
 SOAK_MINUTES ?= 10
 
 # The DuckDB that tests, benchmarks and the demo attach: a release of scripts/clients/, unless DUCKDB names a shell.
@@ -207,6 +207,7 @@ fuzz: packages
 
 soak: client packages pyiceberg
 	$(call build,release,varve)
+	@$(WITH_CLIENT) /usr/bin/python3 -B -m tests.soak.production --minutes=$(SOAK_MINUTES) --defaults
 	@$(WITH_CLIENT) /usr/bin/python3 -B -m tests.soak.production --minutes=$(SOAK_MINUTES)
 
 demo: client build-packages

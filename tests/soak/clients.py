@@ -136,8 +136,11 @@ class DuckClient(Client):
         except CommandError:
             self.duck.sql("ROLLBACK")
             raise
-        self.duck.sql("COMMIT")
+        self.commit()
         return seen
+
+    def commit(self):
+        self.duck.sql("COMMIT")
 
     def acknowledge(self, seen):
         """Versions since the last acknowledged one have had no clear answer, and may have been committed."""

@@ -1,4 +1,4 @@
-"""Two servers with deploy/varve.toml and all that it suggests, under the system call filter of deploy/varve.service."""
+"""The servers of the soak test, under the system call filter of deploy/varve.service."""
 
 import contextlib
 import os
@@ -26,9 +26,9 @@ class Node:
     def __init__(self, folder, name, flags):
         self.name, self.lakes, self.log = name, folder / name, folder / f"{name}.log"
         self.port, self.http, self.iceberg = free_port(), free_port(), free_port()
-        self.flags = [f"--config={folder}/varve.toml", f"--lakes={self.lakes}", f"--listen=127.0.0.1:{self.port}",
-                      f"--advertise=127.0.0.1:{self.port}", f"--http=127.0.0.1:{self.http}",
-                      f"--iceberg=127.0.0.1:{self.iceberg}", *flags]
+        self.flags = [f"--lakes={self.lakes}", f"--listen=127.0.0.1:{self.port}", f"--http=127.0.0.1:{self.http}",
+                      f"--iceberg=127.0.0.1:{self.iceberg}",
+                      *(flag.replace("{port}", str(self.port)) for flag in flags)]
         self.process = None
         self.lakes.mkdir()
 
@@ -67,11 +67,17 @@ class Node:
 
 
 class Pair(contextlib.AbstractContextManager):
-    """Has the users `boss`, an admin, `loader`, a writer, and `analyst`, a reader. Data files are in a local folder."""
+    """Two servers with deploy/varve.toml and all that it suggests. Data files are in a local folder.
+
+    The users are `boss`, an admin, `loader`, a writer, and `analyst`, a reader.
+    """
+
+    SSL_MODE = "require"
 
     def __init__(self, folder, store, *flags):
         self.folder = folder
-        self.nodes = [Node(folder, name, [f"--store={store}", *flags]) for name in "ab"]
+        flags = [f"--config={folder}/varve.toml", "--advertise=127.0.0.1:{port}", f"--store={store}", *flags]
+        self.nodes = [Node(folder, name, flags) for name in "ab"]
         shipped = (ROOT / "deploy/varve.toml").read_text()
         (folder / "varve.toml").write_text(re.sub(r"^# (\w+ = )", r"\1", shipped, flags=re.MULTILINE))
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
@@ -94,10 +100,11 @@ class Pair(contextlib.AbstractContextManager):
     def other(self, node):
         return self.nodes[1 - self.nodes.index(node)]
 
-    def conninfo(self, lake, user="loader", server="read-write"):
-        ports = ",".join(str(node.port) for node in self.nodes)
-        return (f"host=127.0.0.1,127.0.0.1 port={ports} dbname={lake} user={user} password={PASSWORD} sslmode=require "
-                f"target_session_attrs={server} {CLIENT_SETTINGS}")
+    def conninfo(self, lake, user="loader", server="read-write", ports=None):
+        ports = ports or [node.port for node in self.nodes]
+        hosts = ",".join("127.0.0.1" for _ in ports)
+        return (f"host={hosts} port={','.join(map(str, ports))} dbname={lake} user={user} "
+                f"password={PASSWORD} sslmode={self.SSL_MODE} target_session_attrs={server} {CLIENT_SETTINGS}")
 
     def sql(self, statement, lake="postgres"):
         with contextlib.closing(psycopg2.connect(self.conninfo(lake, "boss"))) as connection:
@@ -127,3 +134,12 @@ class Pair(contextlib.AbstractContextManager):
             return all(node.get("/readyz") for node in self.nodes) and sum(map(Node.is_writer, self.nodes)) == 1
 
         eventually(lambda: is_ready() and not time.sleep(1) and is_ready())
+
+
+class Single(Pair):
+    """One server with no flag but its folder and its addresses."""
+
+    SSL_MODE = "prefer"
+
+    def __init__(self, folder):
+        self.folder, self.nodes = folder, [Node(folder, "a", [])]

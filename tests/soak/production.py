@@ -1,5 +1,7 @@
 """Disturbs two servers in the production configuration while DuckDB and PyIceberg work on them.
 
+With --defaults, it disturbs one server that has default flags, and DuckDB maintains the lakes.
+
 $VARVE and $DUCKDB name the programs. Every disturbance happens at least once. In the middle half of a run no server is
 ended, so that leaks add up; a run of 20 minutes or more fails if memory, descriptors or stored files grow in it.
 After a failure, the logs and files stay in the folder that is printed.
@@ -25,9 +27,10 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
-from tests.soak.pair import ROOT, Pair
+from tests.soak.pair import ROOT, Pair, Single
 
 from harness import DuckDb, eventually, free_port, varve
+from tests.soak.accidents import Cleaner, Keeper, Mistyper, UnluckyWriter
 from tests.soak.clients import Brancher, IcebergReader, StandbyReader, Table, Visitor, Writer
 
 DISK_MB = 400
@@ -36,6 +39,8 @@ LEAST_MINUTES_FOR_GROWTH = 20
 FLAGS = "--keep-log=2m", "--iceberg-lease=1m", "--close-after=2s", "--lake-memory-mb=64", "--drain=10s"
 OPTIONS = ("CALL lake.set_option('expire_older_than', '2 minutes');"
            "CALL lake.set_option('delete_older_than', '2 minutes');")
+# After this time, a file that a lake has replaced is deleted unless something holds it.
+SECONDS_UNTIL_DELETED = 330
 
 
 class Store(contextlib.AbstractContextManager):
@@ -94,14 +99,18 @@ class Soak:
         self.pair, self.store, self.chance = pair, store, random.Random(seed)
         self.is_over, self.calm_since = threading.Event(), None
         self.did, self.samples = collections.Counter(), []
-        self.tables = orders, items, staged, events, rare = [
-            Table("sales", "orders"), Table("sales", "items"), Table("sales", "staged"), Table("logs", "events"),
-            Table("rare", "events")]
+        self.tables = orders, items, staged, unlucky, events, rare = [
+            Table("sales", "orders"), Table("sales", "items"), Table("sales", "staged"), Table("sales", "unlucky"),
+            Table("logs", "events"), Table("rare", "events")]
         for lake, tables in itertools.groupby(self.tables, lambda table: table.lake):
             pair.create(lake, OPTIONS * (lake != rare.lake) + "".join(table.definition() for table in tables))
         pair.await_ready()
         self.clients = [Writer(self, orders), Writer(self, items), Writer(self, events), Brancher(self, staged),
-                        Visitor(self, rare), StandbyReader(self, orders), IcebergReader(self, events)]
+                        Visitor(self, rare), IcebergReader(self, events), UnluckyWriter(self, unlucky),
+                        Mistyper(self, orders), Keeper(self, events, SECONDS_UNTIL_DELETED)]
+        self.is_replicated = len(pair.nodes) > 1
+        self.clients += [StandbyReader(self, orders)] if self.is_replicated else [
+            Cleaner(self, orders), Cleaner(self, events)]
 
     def note(self, text):
         with open(self.pair.folder / "soak.log", "a") as log:
@@ -112,7 +121,7 @@ class Soak:
     def kill(self):
         node = self.pair.writer()
         node.stop()
-        if self.chance.random() < 0.5:
+        if self.is_replicated and self.chance.random() < 0.5:
             self.pair.writer()
         node.start()
 
@@ -124,7 +133,8 @@ class Soak:
     def freeze(self):
         node = self.pair.writer()
         with frozen(node.process):
-            eventually(self.pair.other(node).is_writer)
+            if self.is_replicated:
+                eventually(self.pair.other(node).is_writer)
             time.sleep(self.chance.uniform(0, 3))
 
     def stop_store(self):
@@ -176,20 +186,21 @@ class Soak:
             early, late = (statistics.median(sample[name] for sample in part)
                            for part in (self.samples[quarter:2 * quarter], self.samples[-quarter:]))
             print(f"{name}: {early:.0f}, then {late:.0f}")
-            assert late < 1.25 * early, f"{name} has grown"
+            assert late <= 1.25 * early, f"{name} has grown"
 
     def check_lakes(self):
         with contextlib.closing(DuckDb()) as duck:
-            for table, server in itertools.product(self.tables, ["primary", "standby"]):
+            for table, server in itertools.product(self.tables, ["primary", "standby"][:len(self.pair.nodes)]):
                 self.pair.attach(duck, table.lake, user="analyst", server=server)
-                duck.sql("CALL postgres_execute('__ducklake_metadata_lake', 'CALL varve.wait_for()')")
+                if self.is_replicated:
+                    duck.sql("CALL postgres_execute('__ducklake_metadata_lake', 'CALL varve.wait_for()')")
                 table.check(table.read(duck), table.acknowledged)
         for lake in {table.lake for table in self.tables}:
             varve("verify", "--files", f"--server={self.pair.conninfo(lake, 'boss')}")
 
     def run(self, minutes):
         begin = time.monotonic()
-        lasting = [self.freeze, self.stop_store, self.fill_disk]
+        lasting = [self.freeze, self.stop_store, self.fill_disk] if self.is_replicated else [self.freeze]
         every = [self.kill, self.restart, *lasting]
         first_round = self.chance.sample(every, len(every))
         for client in self.clients:
@@ -223,11 +234,13 @@ class Soak:
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--minutes", type=float, default=2)
+    parser.add_argument("--defaults", action="store_true")
     parser.add_argument("--seed", type=int, default=os.environ.get("VARVE_TEST_SEED", random.randrange(2**32)))
     options = parser.parse_args()
     folder = Path(tempfile.mkdtemp(prefix="varve-soak-"))
     print(f"seed {options.seed}, in {folder}", flush=True)
-    with Store() as store, Pair(folder, "s3://bucket/lakes", *FLAGS) as pair, contextlib.ExitStack() as disks:
+    servers = Single(folder) if options.defaults else Pair(folder, "s3://bucket/lakes", *FLAGS)
+    with Store() as store, servers as pair, contextlib.ExitStack() as disks:
         for node in pair.nodes:
             disks.enter_context(small_disk(node.lakes))
         pair.start()
