@@ -191,7 +191,6 @@ class FoldTest(MaintenanceTest):
         self.assert_whole()
 
     def test_inlined_rows_go_to_the_folders_of_their_partitions(self):
-        (self.folder / "data").mkdir()
         self.partition_by("identity")
         self.do("insert", 3, inlined=True)
         self.do("delete", [1])
@@ -396,9 +395,9 @@ class UndoTest(MaintenanceTest):
 
     def test_without_the_right_to_write_the_error_names_the_flag(self):
         snapshot = self.fold_and_delete_the_inputs()
-        self.restart_with()
+        self.restart_with("--forbid-new-files")
         done = varve("restore", "main.t", f"--to={snapshot}", "--metadata-only", self.flag)
-        self.assertIn("--maintain", done.stderr)
+        self.assertIn("--forbid-new-files", done.stderr)
 
 
 class ScheduleTest(MaintenanceTest):
@@ -462,13 +461,11 @@ class DeletionTest(MaintenanceTest):
                          [("1 of 3 files are not in the catalog",)])
         self.assertEqual(self.unreferenced_files(), {orphan, "notes.txt"})
 
-    def test_without_a_flag_only_an_admin_lets_the_server_write(self):
-        self.restart_with()
+    def test_a_maintainer_may_fold_without_a_flag(self):
         self.client.query(f"CREATE USER admin SUPERUSER PASSWORD '{PASSWORD}'")
         self.client.query(f"CREATE USER ops PASSWORD '{PASSWORD}'; GRANT maintainer ON DATABASE lake TO ops")
         self.insert_files(2)
-        self.assertEqual(self.server.sql(APPLY, user="ops"), "42501")
-        self.assertEqual(self.server.sql(APPLY), [("done", "fold")])
+        self.assertEqual(self.server.sql(APPLY, user="ops"), [("done", "fold")])
 
 
 class CrashTest(MaintenanceTest):
@@ -526,7 +523,9 @@ class BucketTest(MaintenanceTest):
         self.start_cloud()
         super().setUp()
         self.must("relocate", "s3://bucket/my lake=1/", self.flag)
-        self.cloud.objects = FolderObjects(self.client.folder, "my lake=1/main/t/")
+        records, self.cloud.objects = self.cloud.objects, FolderObjects(self.client.folder, "my lake=1/main/t/")
+        self.client.folder.mkdir(parents=True, exist_ok=True)
+        self.cloud.objects.update(records)
         self.insert_files(2, 10)
         self.do("insert", 3, inlined=True)
 

@@ -107,7 +107,8 @@ class EncryptingClient(ParquetClient):
     """Reads no Parquet file that is not encrypted."""
 
     def key_of(self, name):
+        # Without a snapshot column, the server would take this for a search for orphans.
         stored = self.query(" UNION ".join(f"SELECT encryption_key FROM ducklake_{kind}_file WHERE path = '{name}'"
-                                           for kind in ("data", "delete")))
+                                           " AND begin_snapshot >= 0" for kind in ("data", "delete")))
         assert stored != [(None,)], f"{name} has no key"
         return stored[0][0] if stored else base64.b64encode(name[:16].encode()).decode()

@@ -167,7 +167,8 @@ class LargeTableTest(unittest.TestCase):
         write_lake(folder / "csv")
         imported = varve("import", f"--from=csv:{folder}/csv", f"--catalog={folder}/lake", "--keep-anomalies")
         assert imported.returncode == 0, imported
-        cls.server = Server(f"--catalog={folder}/lake", "--guard=off", *cls.FLAGS)
+        assert varve("adopt", "--allow-missing-files", f"--catalog={folder}/lake").returncode == 0
+        cls.server = Server(f"--catalog={folder}/lake", "--guard=off", "--catalog-only", *cls.FLAGS)
         cls.addClassCleanup(cls.server.kill)
         cls.ours = Session(f"host=127.0.0.1 port={cls.server.port} dbname=lake user=admin password={PASSWORD}")
         cls.theirs = Session(cls.enterClassContext(postgres()), dbname="postgres")
