@@ -2,7 +2,7 @@
 
 import unittest
 
-from harness import CommandError, Server
+from harness import Server
 
 QUESTIONS = ["count(*) FROM t {}", "min(i), max(i) FROM t {}", "i, rowid FROM t {} ORDER BY i",
              "count(*) FROM t {} WHERE i >= 100"]

@@ -97,7 +97,14 @@ class Cleaner(DuckClient):
 
     def step(self):
         self.stay_attached(user="boss")
-        self.duck.sql("CHECKPOINT lake")
+        try:
+            self.duck.sql("CHECKPOINT lake")
+        except CommandError as error:
+            if not re.search("Transaction conflict|could not serialize|run the transaction again", error.message):
+                raise
+            # Beside busy writers, its flush and its compaction can lose every race.
+            self.counts["conflicts"] += 1
+            self.duck.sql("CALL ducklake_expire_snapshots('lake'); CALL ducklake_cleanup_old_files('lake')")
 
 
 class Keeper(DuckClient):
