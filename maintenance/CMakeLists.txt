@@ -8,5 +8,7 @@ varve_layer(maintenance PRECOMPILED varve_lake_headers
 varve_check_thread_safety(varve_maintenance)
 if(NOT VARVE_SQL)  # the worker needs DuckDB
   file(GLOB worker_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/worker/*.cc")
+  # Footers are also read outside the worker, and without DuckDB.
+  list(FILTER worker_sources EXCLUDE REGEX "/(parquet_cipher|parquet_footer|thrift_value)\\.cc$")
   set_source_files_properties(${worker_sources} PROPERTIES HEADER_FILE_ONLY ON)
 endif()
