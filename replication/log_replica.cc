@@ -12,6 +12,8 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
+#include "catalog/commit.h"
+#include "catalog/commit_queue.h"
 #include "catalog/lineage.h"
 #include "catalog/ref_state.h"
 #include "interchange/checkpoint/checkpoint.h"
@@ -100,6 +102,15 @@ absl::Status CheckFollowsNoLog(const Catalog& catalog) {
       StrCat(catalog.path(), " is a local copy of the replicated lake at ", url,
              ", and commits here would never reach that log. Serve it with its --store. To make it "
              "a catalog of its own, which can never rejoin, serve it with --detach"));
+}
+
+absl::Status DetachFromLog(Catalog* catalog) {
+  VARVE_ASSIGN_OR_RETURN(const std::string url, LogFollowedBy(catalog->LatestState()->store));
+  if (url.empty()) return absl::OkStatus();
+  return catalog->Commit({.prepare = [](Commit& commit) {
+    commit.PutDefault(std::string(kLogPositionKey), std::nullopt);
+    return absl::OkStatus();
+  }});
 }
 
 absl::StatusOr<uint64_t> SlotReachedBy(const std::shared_ptr<RowStore>& row_store) {

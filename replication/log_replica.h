@@ -37,6 +37,8 @@ absl::StatusOr<std::string> LogFollowedBy(const std::shared_ptr<RowStore>& row_s
 // For a catalog that was opened for writing without a store. FailedPrecondition: it has followed a
 // log, which its commits would never reach. A backup that has just been restored passes.
 absl::Status CheckFollowsNoLog(const Catalog& catalog);
+// Makes such a catalog one of its own, which can never rejoin the log.
+absl::Status DetachFromLog(Catalog* catalog);
 
 // The slot after them.
 absl::StatusOr<uint64_t> SlotReachedBy(const std::shared_ptr<RowStore>& row_store);

@@ -34,9 +34,9 @@ absl::StatusOr<std::shared_ptr<sql::Database>> OpenLocalDatabase(const std::stri
   VARVE_ASSIGN_OR_RETURN(
       std::shared_ptr<sql::Database> database,
       sql::Database::Open(path, {.catalog = options, .create_if_missing = true}));
-  if (detaches) return database;
   for (const sql::LakeRef& lake : database->lakes()) {
-    VARVE_RETURN_IF_ERROR(CheckFollowsNoLog(*lake->catalog));
+    VARVE_RETURN_IF_ERROR(detaches ? DetachFromLog(lake->catalog.get())
+                                   : CheckFollowsNoLog(*lake->catalog));
   }
   return database;
 }
