@@ -142,6 +142,19 @@ bool IsCastToNumber(const std::vector<SqlToken>& expression) {
          });
 }
 
+// Returns the partition ids of the table's new files that begin in the past.
+absl::StatusOr<std::set<int64_t>> FindPartitioningsOfFlush(const CommitView& commit,
+                                                           int64_t table) {
+  std::set<int64_t> partitionings;
+  VARVE_RETURN_IF_ERROR(commit.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
+    if (file.Key(0) == table && file.begin() <= commit.last_snapshot(kBefore)) {
+      partitionings.insert(file.Int("partition_id"));
+    }
+    return absl::OkStatus();
+  }));
+  return partitionings;
+}
+
 // The rows that a commit removes from one inlined table. With `elsewhere`: all its rows, as stored
 // there.
 class FlushedRows {
@@ -183,20 +196,11 @@ class FlushedRows {
 
   // Of the files that the flush writes; -1 stands for none.
   absl::StatusOr<std::set<int64_t>> FindPartitionings() const {
-    std::set<int64_t> partitionings;
-    if (!elsewhere_.has_value()) {
-      VARVE_RETURN_IF_ERROR(commit_.ForEachWritten(kDataFile, [&](const VisitedRow& file) {
-        if (file.Key(0) == table_ && file.begin() <= commit_.last_snapshot(kBefore)) {
-          partitionings.insert(file.Int("partition_id"));
-        }
-        return absl::OkStatus();
-      }));
-      return partitionings;
-    }
+    if (!elsewhere_.has_value()) return FindPartitioningsOfFlush(commit_, table_);
     VARVE_ASSIGN_OR_RETURN(
         const InlinedShape shape,
         FindInlinedShape(commit_, table_, *ParseInlinedName(relation_->name)->schema_version));
-    partitionings.insert(-1);
+    std::set<int64_t> partitionings = {-1};
     VARVE_RETURN_IF_ERROR(commit_.ForEachRow(
         kBefore, kPartitionInfo, {}, VersionSet::kBoth, [&](const VisitedRow& row) {
           if (row.Int("table_id") == table_ && IsVisible(row.begin(), row.end(), shape.made_at)) {
@@ -361,6 +365,29 @@ absl::Status CheckFlushPositions(const CommitView& commit) {
     }
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> FlushDependsOnTimeZone(const CommitView& commit, int64_t table) {
+  std::set<int64_t> zoned_columns;
+  VARVE_RETURN_IF_ERROR(
+      commit.ForEachRow(kAfter, kColumn, {table}, VersionSet::kBoth, [&](const VisitedRow& column) {
+        if (column.Text("column_type") == "timestamptz") zoned_columns.insert(column.Key(1));
+        return absl::OkStatus();
+      }));
+  const auto is_zoned = [&](const VisitedRow& key) {
+    const auto transform = PartitionTransform::Parse(key.Text("transform"));
+    return zoned_columns.contains(key.Int("column_id")) && transform.has_value() &&
+           transform->kind >= PartitionTransform::Kind::kYear && !transform->is_epoch();
+  };
+  VARVE_ASSIGN_OR_RETURN(const std::set<int64_t> partitionings,
+                         FindPartitioningsOfFlush(commit, table));
+  for (const int64_t partitioning : partitionings) {
+    VARVE_ASSIGN_OR_RETURN(
+        const bool depends,
+        commit.AnyRow(kAfter, kPartitionColumn, {partitioning}, VersionSet::kLive, is_zoned));
+    if (depends) return true;
+  }
+  return false;
 }
 
 absl::StatusOr<bool> WouldFlushMisplaceDeletes(const CommitView& lake, const RelationRef& inlined,

@@ -22,6 +22,10 @@ inline constexpr std::string_view kFlushPositionsRule = "flush-positions";
 // A violation (violation.h) if the passes differ for rows that the commit flushes.
 absl::Status CheckFlushPositions(const CommitView& commit);
 
+// Whether the commit flushes rows of the table into partitions by calendar parts of a timestamp
+// with time zone. Only the files can then show whether the passes agree.
+absl::StatusOr<bool> FlushDependsOnTimeZone(const CommitView& commit, int64_t table);
+
 // SQLite stores more types as text.
 enum class InlinedStorage : uint8_t { kPostgres, kSqlite };
 

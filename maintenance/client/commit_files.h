@@ -15,7 +15,7 @@
 
 namespace varve {
 
-// In a catalog-only lake it reads no file. Only a new NOT NULL is then refused.
+// In a catalog-only lake it reads no file. The checks then refuse what only the files could clear.
 class CommitFiles final : public ClientFileChecks {
  public:
   CommitFiles(const Catalog* catalog, CommitFileAccess access)
@@ -33,7 +33,7 @@ class CommitFiles final : public ClientFileChecks {
     return varve::CorrectNanFlags(worker_.access(), rows);
   }
   absl::Status CheckFlushedDeletes(const RowTransaction& rows) override {
-    return worker_.uses_storage() ? CheckDeletesOfFlush(rows, &worker_) : absl::OkStatus();
+    return CheckDeletesOfFlush(rows, &worker_);
   }
   absl::Status CheckUncountedNulls(const RowTransaction& rows) override {
     return varve::CheckUncountedNulls(rows, &worker_);

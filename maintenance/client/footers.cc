@@ -43,25 +43,29 @@ FooterPlace FooterPlace::Of(const VisitedRow& row, std::string path) {
 }
 
 absl::Status ReadFooters(const std::string& data_path, std::span<const FooterPlace> files,
-                         absl::Duration limit, const std::function<void()>& keep_turn,
+                         absl::Duration patience, const std::function<void()>& keep_turn,
                          absl::FunctionRef<absl::Status(size_t, std::string_view)> visit) {
   assert(keep_turn != nullptr);
   if (files.empty()) return absl::OkStatus();
-  const auto is_late = [&, deadline = SteadyNow() + limit] {
+  Mutex mutex;  // guards the next two, and bounds the memory of parsed footers
+  absl::Time deadline = SteadyNow() + patience;
+  absl::Status failure;
+  const auto is_late = [&] {
     keep_turn();
+    const MutexLock lock(&mutex);
     return SteadyNow() > deadline;
   };
-  Mutex mutex;  // also bounds the memory of parsed footers
-  absl::Status failure;
   const auto read = [&](DataFolder* folder, size_t i) {
     absl::StatusOr<std::string> footer;
-    keep_turn();
+    if (is_late()) return absl::DeadlineExceededError("the storage is too slow");
     RunCancellably(is_late, [&] { footer = ReadPlainFooter(folder, files[i]); });
     const MutexLock lock(&mutex);
     failure.Update(Within(files[i].path, footer.ok() ? visit(i, *footer) : footer.status()));
+    if (footer.ok()) deadline = SteadyNow() + patience;
     return absl::OkStatus();
   };
-  VARVE_RETURN_IF_ERROR(TransferInParallel(data_path, files.size(), limit, read));
+  VARVE_RETURN_IF_ERROR(
+      TransferInParallel(data_path, files.size(), absl::InfiniteDuration(), read));
   return failure;
 }
 

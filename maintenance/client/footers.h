@@ -19,8 +19,8 @@
 
 namespace varve {
 
-// The limit for a commit, for which other writers wait.
-inline constexpr absl::Duration kLongestFooterCheck = absl::Seconds(5);
+// How long a commit, for which other writers wait, waits for its next footer.
+inline constexpr absl::Duration kLongestWaitForFooter = absl::Seconds(5);
 
 struct FooterPlace {
   // `row` is of ducklake_data_file, and `path` its full path.
@@ -33,10 +33,11 @@ struct FooterPlace {
 };
 
 // Calls `visit` with the index and the plain footer of each file below the data path that it can
-// read within `limit`, for one file at a time. `keep_turn` is called several times a second.
-// Returns the first failure, also of `visit`, after it has tried all files.
+// read, for one file at a time. It gives up once no footer has arrived for `patience`, so the
+// number of files alone leaves none unread. `keep_turn` is called several times a second. Returns
+// the first failure, also of `visit`.
 absl::Status ReadFooters(const std::string& data_path, std::span<const FooterPlace> files,
-                         absl::Duration limit, const std::function<void()>& keep_turn,
+                         absl::Duration patience, const std::function<void()>& keep_turn,
                          absl::FunctionRef<absl::Status(size_t, std::string_view)> visit);
 
 // Returns the number of the file's leaf columns, or nullopt if its footer cannot be read.

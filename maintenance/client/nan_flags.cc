@@ -120,7 +120,7 @@ absl::Status AllowNans(const std::string& name, RowTransaction* rows) {
 
 // Returns the columns that have got the flag, each with its table.
 absl::StatusOr<std::set<std::pair<int64_t, int64_t>>> CorrectFlagsOfFiles(
-    const CommitFileAccess& access, absl::Duration limit, RowSource for_each_row,
+    const CommitFileAccess& access, absl::Duration patience, RowSource for_each_row,
     RowTransaction* rows) {
   std::set<std::pair<int64_t, int64_t>> columns;
   VARVE_ASSIGN_OR_RETURN(auto claims, FindClaims(for_each_row));
@@ -138,9 +138,10 @@ absl::StatusOr<std::set<std::pair<int64_t, int64_t>>> CorrectFlagsOfFiles(
                   [&](const auto& claim) { return !unbounded.contains(claim.first); });
     return absl::OkStatus();
   };
-  const absl::Status read = access.worker_program.empty()
-                                ? absl::FailedPreconditionError("the lake is catalog-only")
-                                : ReadFooters(data_path, footers, limit, access.keep_turn, confirm);
+  const absl::Status read =
+      access.worker_program.empty()
+          ? absl::FailedPreconditionError("the lake is catalog-only")
+          : ReadFooters(data_path, footers, patience, access.keep_turn, confirm);
   int64_t unread = 0;
   for (const SuspectFile& file : files) {
     if (!file.was_read && !file.is_large) continue;
@@ -166,7 +167,7 @@ absl::Status CorrectNanFlags(const CommitFileAccess& access, RowTransaction* row
   const auto written = [&](RelationId relation, CommitView::Visitor visit) {
     return commit.ForEachWritten(relation, visit);
   };
-  return CorrectFlagsOfFiles(access, kLongestFooterCheck, written, rows).status();
+  return CorrectFlagsOfFiles(access, kLongestWaitForFooter, written, rows).status();
 }
 
 absl::Status CorrectImportedNanFlags(const std::string& worker_program, Catalog* main) {

@@ -84,7 +84,7 @@ absl::StatusOr<std::vector<TableFile>> FindFilesWithTemporaryIds(
     if (greatest >= kFirstTemporaryRowId) found.push_back(files[i]);
     return absl::OkStatus();
   };
-  ReadFooters(directories.data_path(), footers, kLongestFooterCheck, worker.access().keep_turn,
+  ReadFooters(directories.data_path(), footers, kLongestWaitForFooter, worker.access().keep_turn,
               judge)
       .IgnoreError();  // the lake is degraded, and has PostgreSQL's guarantees
   return found;
@@ -115,15 +115,12 @@ absl::Status RenewIdsOfFile(const TableFile& file, const TableDirectories& direc
   VARVE_RETURN_IF_ERROR(CommitView(rows).ForEachWritten(kDataFile, [&](const VisitedRow& row) {
     if (row.Key(1) != file.data.id) return absl::OkStatus();
     const std::string path = PathBeside(std::string(row.Text("path")), name);
-    Row values(row.values());
-    const auto set = [&](std::string_view column, const Datum& value) {
-      values.Set(*row.relation().columns.Find(column), value);
-    };
-    set("path", Datum::Bytes(path));
-    set("file_size_bytes", Datum::Int64(renewed.bytes()));
-    set("footer_size", Datum::Int64(renewed.footer_bytes()));
-    if (renewed.has_encryption_key()) set("encryption_key", Datum::Bytes(renewed.encryption_key()));
-    edits.Replace(row, std::move(values));
+    const Datum key = renewed.has_encryption_key() ? Datum::Bytes(renewed.encryption_key())
+                                                   : row.Value("encryption_key");
+    edits.Update(row, {{"path", Datum::Bytes(path)},
+                       {"file_size_bytes", Datum::Int64(renewed.bytes())},
+                       {"footer_size", Datum::Int64(renewed.footer_bytes())},
+                       {"encryption_key", key}});
     return absl::OkStatus();
   }));
   VARVE_RETURN_IF_ERROR(edits.ApplyTo(rows));
@@ -182,6 +179,21 @@ absl::StatusOr<std::vector<TableFile>> FindFlushedFilesAtRisk(const CommitView& 
   return with_deletes;
 }
 
+// The catalog's rows show every way in which a flush goes wrong (flush_positions.h), except for the
+// time zone of its session. `cause` is why the files were not read.
+absl::Status AdmitUnreadFlush(const CommitView& commit, int64_t table, const absl::Status& cause) {
+  assert(!cause.ok());
+  VARVE_ASSIGN_OR_RETURN(const bool needs_files, FlushDependsOnTimeZone(commit, table));
+  if (!needs_files) return absl::OkStatus();
+  LogWarning(StrCat("cannot check the flush of table ", table, ": ", MessageOf(cause)));
+  return InvalidCommit(
+      kFlushPositionsRule,
+      StrCat("the flush of table ", table,
+             " may delete the wrong rows, because its partitions depend on the time zone, and the "
+             "server cannot read the new files to check them"),
+      "flush it with DuckDB 2.0, or set the table's option auto_compact to false");
+}
+
 }  // namespace
 
 absl::Status RenewTemporaryRowIds(CommitWorker* worker, RowTransaction* rows) {
@@ -200,7 +212,6 @@ absl::Status RenewTemporaryRowIds(CommitWorker* worker, RowTransaction* rows) {
 }
 
 absl::Status CheckDeletesOfFlush(const RowTransaction& rows, CommitWorker* worker) {
-  assert(worker->uses_storage());
   const CommitView commit(&rows);
   if (!commit.adds_snapshot() || !commit.Changes(kDeleteFile)) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const auto tables, FindFlushedEnds(commit));
@@ -210,8 +221,7 @@ absl::Status CheckDeletesOfFlush(const RowTransaction& rows, CommitWorker* worke
     for (const TableFile& file : files) {
       const auto deleted = AskAboutIds(file, /*renews=*/false, rows.base(), worker);
       if (!deleted.ok()) {
-        LogWarning(StrCat("the flushed file ", file.data.path,
-                          " was not checked: ", MessageOf(deleted.status())));
+        VARVE_RETURN_IF_ERROR(AdmitUnreadFlush(commit, table, deleted.status()));
         continue;
       }
       for (int i = 0; i < deleted->ids_size(); ++i) {

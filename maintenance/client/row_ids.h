@@ -1,5 +1,5 @@
-// Reads the row ids inside the new files of a commit of DuckDB 1.5, which gets them wrong in two
-// ways (docs/client-faults.md).
+// Reads the row ids inside the new files of a commit, which DuckDB gets wrong in two ways
+// (docs/client-faults.md).
 //
 // Thread-safety: as the transaction.
 #pragma once
@@ -18,8 +18,8 @@ absl::Status RenewTemporaryRowIds(CommitWorker* worker, RowTransaction* rows);
 
 // A flush finds the positions of its deleted rows by a second query, which can sort or partition
 // them in another way. This returns the violation flush-positions unless each row that the new
-// delete files name had ended in the catalog, at the same snapshot. Files that cannot be read pass.
-// Requires: the worker uses storage.
+// delete files name had ended in the catalog, at the same snapshot. If the files cannot be read,
+// it refuses a flush whose partitions depend on the time zone.
 absl::Status CheckDeletesOfFlush(const RowTransaction& rows, CommitWorker* worker);
 
 }  // namespace varve

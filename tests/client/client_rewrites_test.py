@@ -3,10 +3,14 @@
 import contextlib
 import unittest
 
-from harness import CommandError, DefaultServer, client_version, format_1_0
+from harness import CommandError, DefaultServer, client_version, format_1_0, inlined_column
 
 FLUSH = "CALL ducklake_flush_inlined_data('lake')"
 ROWS = "CREATE TABLE t AS SELECT range AS i, 0 AS j FROM range(100);"
+BY_DAY = """CREATE TABLE t (i INT, ts TIMESTAMPTZ); ALTER TABLE t SET PARTITIONED BY (day(ts));
+    INSERT INTO t SELECT i, '2026-01-01 00:00:00+00'::TIMESTAMPTZ + to_hours(hours)
+      FROM (VALUES (1, 20), (2, 10), (3, 44), (4, 34), (5, 740), (6, 58)) v(i, hours);
+    DELETE FROM t WHERE i = 2"""
 IS_OLD = client_version() < (2, 0)
 
 
@@ -36,11 +40,16 @@ class ClientRewritesTest(unittest.TestCase):
         self.duck.sql(f"CREATE TABLE t AS SELECT 5::HUGEINT AS h, INTERVAL 90 MINUTE AS i; {FLUSH}")
         self.assertEqual(len(self.server.files()), 1)
 
+    def test_a_catalog_only_lake_refuses_just_the_flush_that_depends_on_the_time_zone(self):
+        self.server = self.enterContext(DefaultServer("--catalog-only"))
+        self.duck = self.server.attach()
+        self.duck.sql(f"{BY_DAY.replace('TIMESTAMPTZ', 'TIMESTAMP')}; {FLUSH}; DROP TABLE t; {BY_DAY}")
+        with self.refused_if_old("cannot read the new files.*flush-positions.*auto_compact"):
+            self.duck.sql(f"SET SESSION TimeZone = 'Asia/Tokyo'; {FLUSH}")
+        self.assert_reads("SELECT list(i ORDER BY i) FROM t", [([1, 3, 4, 5, 6],)])
+
     def test_a_flush_in_another_time_zone_deletes_no_wrong_row(self):
-        self.duck.sql("""CREATE TABLE t (i INT, ts TIMESTAMPTZ); ALTER TABLE t SET PARTITIONED BY (day(ts));
-            INSERT INTO t SELECT i, '2026-01-01 00:00:00+00'::TIMESTAMPTZ + to_hours(hours)
-              FROM (VALUES (1, 20), (2, 10), (3, 44), (4, 34), (5, 740), (6, 58)) v(i, hours);
-            DELETE FROM t WHERE i = 2""")
+        self.duck.sql(BY_DAY)
         with self.refused_if_old("flush-positions"):
             self.duck.sql(f"SET SESSION TimeZone = 'Asia/Tokyo'; {FLUSH}")
         self.server.attach().sql(FLUSH)
@@ -128,6 +137,19 @@ class ClientRewritesTest(unittest.TestCase):
         duck = self.server.attach("old", *format_1_0())
         self.assertRaisesRegex(CommandError, "nested-value-unreadable", duck.sql, "CREATE TABLE t AS SELECT [['a]']] v")
         self.assertEqual(duck.sql("CREATE TABLE t AS SELECT [['[a]', 'b']] v; FROM t"), [([["[a]", "b"]],)])
+
+
+class SharedRowIdTest(unittest.TestCase):
+    def test_heal_keeps_different_rows_that_have_one_id(self):
+        server = self.enterContext(DefaultServer("--guard=off"))
+        server.attach().sql("CREATE TABLE t AS SELECT 1 AS i; INSERT INTO t VALUES (2); INSERT INTO t VALUES (3)")
+        ((table, inlined),) = server.sql("SELECT table_id, table_name FROM ducklake_inlined_data_tables")
+        server.sql(f"UPDATE {inlined} SET {inlined_column('row_id')} = 0 WHERE i = 2")
+        self.assertRaises(CommandError, server.varve, "verify")
+        server.varve("heal", f"--choose=rows:{table}=both")
+        server.varve("verify")
+        self.assertEqual(server.attach().sql("INSERT INTO t VALUES (4); SELECT list(i ORDER BY i), "
+                                             "count(DISTINCT rowid) FROM t"), [([1, 2, 3, 4], 4)])
 
 
 class ImportedStructsTest(unittest.TestCase):
