@@ -102,8 +102,17 @@ absl::Status CheckNoneHaveExpired(const ReadView& view, int64_t table, int64_t f
              first + 1));
 }
 
-absl::Status CheckEndsAreListable(const ReadView& view, int64_t table, int64_t first, int64_t last,
-                                  SnapshotId* culprit) {
+// `what` is what the snapshot has done.
+absl::Status RefuseDuckDb15(SnapshotId snapshot, std::string_view what) {
+  return MakeError(sqlstate::kObjectNotInPrerequisiteState,
+                   StrCat("snapshot ", snapshot, " has ", what,
+                          ", which DuckDB 1.5 would list wrongly: use DuckDB 2.0, or read the "
+                          "table at snapshot ",
+                          snapshot, ", and its changes from ", snapshot + 1));
+}
+
+absl::Status CheckEndsAreListable(const ReadView& view, int64_t table, int64_t first,
+                                  int64_t last) {
   const RelationRef inlined = view.relations().FindByName(InlinedDeleteName(table));
   if (inlined == nullptr || !IsInlinedDeletesRelation(*inlined)) return absl::OkStatus();
   const CommitView lake(view.state());
@@ -113,15 +122,38 @@ absl::Status CheckEndsAreListable(const ReadView& view, int64_t table, int64_t f
     VARVE_ASSIGN_OR_RETURN(const bool has_inlined_deletes,
                            lake.AnyRow(CommitView::Side::kBefore, inlined->id, {file.Key(1)},
                                        VersionSet::kLive, [](const VisitedRow&) { return true; }));
-    if (!has_inlined_deletes) return absl::OkStatus();
-    *culprit = file.end();
-    return MakeError(sqlstate::kObjectNotInPrerequisiteState,
-                     StrCat("snapshot ", file.end(),
-                            " has ended a file with inlined deletes, which DuckDB 1.5 would list "
-                            "wrongly: use DuckDB 2.0, or read the table at snapshot ",
-                            file.end(), ", and its changes from ", file.end() + 1));
+    return has_inlined_deletes ? RefuseDuckDb15(file.end(), "ended a file with inlined deletes")
+                               : absl::OkStatus();
   };
   return lake.ForEachRow(CommitView::Side::kBefore, kDataFile, {table}, VersionSet::kEnded, check);
+}
+
+absl::Status CheckFilesChangeOnce(const ReadView& view, int64_t table, int64_t first,
+                                  int64_t last) {
+  const CommitView lake(view.state());
+  const auto is_in_range = [&](SnapshotId snapshot) {
+    return std::cmp_greater_equal(snapshot, first) && std::cmp_less_equal(snapshot, last);
+  };
+  const auto check = [&](const VisitedRow& deletes) {
+    const SnapshotId earliest = deletes.begin();
+    const SnapshotId latest = deletes.Value("partial_max").is_null()
+                                  ? earliest
+                                  : static_cast<SnapshotId>(deletes.Int("partial_max"));
+    if (!is_in_range(earliest) && !is_in_range(latest)) return absl::OkStatus();
+    return lake.ForEachRow(
+        CommitView::Side::kBefore, kDataFile, {table, deletes.Int("data_file_id")},
+        VersionSet::kBoth, [&](const VisitedRow& file) {
+          // A merged file begins with the first of its rows, which need not be a deleted one.
+          if (file.begin() == earliest && is_in_range(earliest) &&
+              file.Value("partial_max").is_null()) {
+            return RefuseDuckDb15(earliest, "changed or deleted rows that it has itself written");
+          }
+          return file.end() == latest && is_in_range(latest)
+                     ? RefuseDuckDb15(latest, "emptied a file in several steps")
+                     : absl::OkStatus();
+        });
+  };
+  return lake.ForEachRow(CommitView::Side::kBefore, kDeleteFile, {table}, VersionSet::kBoth, check);
 }
 
 absl::Status CheckRestoresAreListable(const ReadView& view, int64_t table, int64_t first,
@@ -236,7 +268,8 @@ absl::StatusOr<std::optional<Row>> CheckDeletesAreListable(const ReadView& view,
   }
   const bool is_of_duckdb20 = scan.is_of_duckdb && reads("file_format");
   if (status.ok() && !is_of_duckdb20) {
-    status = CheckEndsAreListable(view, table, *ends.least, *ends.greatest, &culprit);
+    status = CheckEndsAreListable(view, table, *ends.least, *ends.greatest);
+    if (status.ok()) status = CheckFilesChangeOnce(view, table, *ends.least, *ends.greatest);
   }
   if (status.ok()) return std::nullopt;
   const SqlError error = SqlErrorOf(status);

@@ -5,8 +5,11 @@
 // Within a range, such rows were also inserted, and no net change is lost.
 //
 // Of a file that ends with inlined deletes, DuckDB 1.5 lists only those, or else all its rows. So
-// a range must not contain such an end, be it a delete, a rewrite or a drop.
-// Nor may it contain a restore that has brought back files with their deletes.
+// a range must not contain such an end, be it a delete, a rewrite or a drop. It also lists each
+// step of a transaction, so a range must not contain a snapshot that has written a delete file for
+// a data file which it adds or ends.
+//
+// No range may contain a restore that has brought back files with their deletes.
 //
 // DuckDB compares each delete file with the last one before the range. A deletion vector of DuckDB
 // 1.5 does not date its rows, so a range must not contain both it and the file that it replaces.

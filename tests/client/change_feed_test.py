@@ -103,6 +103,29 @@ class ChangeFeedTest(unittest.TestCase):
                                         "GROUP BY ALL ORDER BY ALL")
                 self.assertEqual(found, [("update_postimage", rows), ("update_preimage", rows)])
 
+    def test_a_transaction_that_changes_rows_twice_is_listed_once_or_refused(self):
+        def listed(kind, ids, v):
+            return [(-1, kind, i, v) for i in ids]
+
+        cases = {
+            "UPDATE t SET v = 1 WHERE id < 60; DELETE FROM t WHERE id < 30":
+                listed("delete", range(30), 0) + listed("update_postimage", range(30, 60), 1)
+                + listed("update_preimage", range(30, 60), 0),
+            "INSERT INTO t SELECT range, 1 FROM range(100, 200); DELETE FROM t WHERE id >= 150":
+                listed("insert", range(100, 150), 1),
+            "DELETE FROM t WHERE id < 50; DELETE FROM t": listed("delete", range(80), 0)}
+        for number, (steps, changes) in enumerate(cases.items()):
+            with self.subTest(steps):
+                lake = Consumer(self.server, f"lake{number}")
+                lake.writer.sql("CREATE TABLE t AS SELECT range AS id, 0 AS v FROM range(100);"
+                                f"DELETE FROM t WHERE id >= 80; BEGIN; {steps}; COMMIT; INSERT INTO t VALUES (500, 0)")
+                if client_version() < (2, 0):
+                    self.assertRaisesRegex(CommandError, "snapshot 3 has .* changes from 4", lake.changes, 2, 4)
+                else:
+                    self.assertEqual(lake.changes(3, 3), changes)
+                self.assertEqual(lake.changes(2, 2), listed("delete", range(80, 100), 0))
+                self.assertEqual(lake.changes(4, 4), listed("insert", [500], 0))
+
     def test_a_drop_that_duckdb_would_list_wrongly_is_refused(self):
         lake = self.folded_table()
         deleted = lake.run(1, "DELETE FROM t WHERE id = 7")

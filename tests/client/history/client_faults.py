@@ -251,7 +251,9 @@ def spoils_changes(lake, first, last):
                     f"WHERE b.begin_snapshot <= {last}" for relation, in relations]
     if has("changes-repeated"):
         queries.append("SELECT d.begin_snapshot FROM ducklake_delete_file d JOIN ducklake_data_file f "
-                       "USING (data_file_id) WHERE d.begin_snapshot = f.end_snapshot")
+                       "USING (data_file_id) WHERE d.begin_snapshot = f.begin_snapshot AND f.partial_max IS NULL")
+        queries.append("SELECT f.end_snapshot FROM ducklake_delete_file d JOIN ducklake_data_file f "
+                       "USING (data_file_id) WHERE coalesce(d.partial_max, d.begin_snapshot) = f.end_snapshot")
     if has("inlined-deletes-of-ended-file"):
         queries += [f"SELECT end_snapshot FROM ducklake_data_file JOIN {relation} ON file_id = data_file_id "
                     "WHERE end_snapshot IS NOT NULL" for relation, in relations]
