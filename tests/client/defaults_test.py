@@ -1,5 +1,7 @@
 """With default flags, nothing is lost, created or chosen by accident (docs/life-of-a-file.md)."""
 
+import contextlib
+import http.client
 import json
 import os
 import shutil
@@ -8,7 +10,9 @@ import subprocess
 import unittest
 
 import psycopg2
-from harness import OWNER_RECORD, CommandError, DefaultServer, eventually, format_1_0, program, varve
+from harness import (OWNER_RECORD, CommandError, DefaultServer, client_version, eventually, format_1_0, free_port,
+                     program, varve)
+from history.faults import Fault, Relay
 
 TWO_FILES = "CREATE TABLE t AS FROM range(100) r(i); INSERT INTO t FROM range(100, 200)"
 COMPACT = "CALL ducklake_merge_adjacent_files('lake')"
@@ -54,6 +58,7 @@ class StorageTest(DefaultsTest):
         self.assertEqual(duck.sql("CREATE TABLE u AS SELECT 1; FROM u"), [(1,)])
         self.assertEqual(duck.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true, dry_run => true)"), [])
         eventually(lambda: "degraded" in self.server.log())
+        eventually(lambda: "the lake is degraded" in self.server.varve("doctor"))
         shutil.rmtree(self.server.data_path())  # DuckDB has made the folder of u
         (self.folder / "away").rename(self.server.data_path())
         eventually(lambda: duck.sql("CALL ducklake_cleanup_old_files('lake', cleanup_all => true)"))
@@ -79,6 +84,39 @@ class StorageTest(DefaultsTest):
         self.server.attach().sql(ORPHANS)
         self.assertRaises(CommandError, duck.sql, "COMMIT")
         self.assertEqual(self.server.attach().sql(ROWS), [(200,)])
+
+
+class RevokingRelay(Relay):
+    """Calls `revoke` between a commit and its answer."""
+
+    def _break(self, fault, commit, client, server):
+        server.sendall(commit)
+        answer = server.recv(1 << 16)
+        self.revoke()
+        client.sendall(answer)
+        return False
+
+
+class RevocationTest(DefaultsTest):
+    def test_a_flush_whose_user_loses_its_rights_loses_no_row(self):
+        admin = self.server.attach()
+        admin.sql("CREATE TABLE t AS SELECT 1 AS i; INSERT INTO t VALUES (2)")
+        lakes = f"--lakes={self.folder / 'lakes'}"
+        varve("user", "add", "boss", "--role=admin", lakes, stdin="pw\n")
+        self.server.set_role("writer")
+        relay = RevokingRelay(self.server.port, kill_server=None)
+        self.addCleanup(relay.close)
+        relay.revoke = lambda: self.server.set_role("none")
+        duck = self.server.new_shell()
+        duck.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo()} port={relay.port}' AS lake")
+        relay.fault = Fault("revoke", delay=0, messages=0)
+        is_old = client_version() < (2, 0)  # it asks the catalog again, and deletes its file if that fails
+        with self.assertRaises(CommandError) if is_old else contextlib.nullcontext():
+            duck.sql("CALL ducklake_flush_inlined_data('lake')")
+        self.assertIsNone(relay.fault)
+        self.server.login = " user=boss password=pw"
+        eventually(lambda: self.server.sql("SELECT count(*) FROM ducklake_data_file") == [(0 if is_old else 1,)])
+        self.assertEqual(self.server.attach().sql(ROWS), [(2,)])
 
 
 class CatalogOnlyTest(DefaultsTest):
@@ -237,6 +275,31 @@ class AccidentsTest(DefaultsTest):
         self.assertNotEqual(self.dump().returncode, 0)
         self.assertIn("COPY public.ducklake_snapshot ", self.dump("--schema=public").stdout)
 
+    def test_an_overflow_of_a_float_is_an_error(self):
+        for expression in "1e308::float8 * 10", "1e308::float8 + 1e308::float8", "-3e38::float4 - 3e38::float4":
+            with self.subTest(expression):
+                self.assertRaisesRegex(psycopg2.Error, "overflow", self.server.sql, f"SELECT {expression}")
+        self.assertEqual(self.server.sql("SELECT 'Infinity'::float8 * 10"), [(float("inf"),)])
+
+    def test_no_schema_outlives_the_rollback_to_a_savepoint_before_it(self):
+        self.assertRaisesRegex(psycopg2.Error, "cannot undo the creation of schema", self.server.sql,
+                               "BEGIN; SAVEPOINT p; CREATE SCHEMA s; ROLLBACK TO p; COMMIT")
+        self.assertEqual(self.server.sql("SELECT nspname FROM pg_namespace WHERE nspname = 's'"), [])
+
+    def test_idle_browsers_leave_a_thread_for_the_health_check(self):
+        port = free_port()
+        self.enterContext(DefaultServer(f"--http=127.0.0.1:{port}"))
+        kept = 0
+        for _ in range(100):
+            browser = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+            self.addCleanup(browser.close)
+            browser.request("GET", "/healthz")
+            answer = browser.getresponse()
+            answer.read()
+            self.assertEqual(answer.status, 200)
+            kept += not answer.will_close
+        self.assertTrue(0 < kept < 64, kept)  # the server has that many threads
+
     def test_a_client_with_direct_tls_gets_an_alert(self):
         with socket.create_connection(("127.0.0.1", self.server.port)) as client:
             client.sendall(b"\x16\x03\x01\x00\x05hello")
@@ -251,6 +314,11 @@ class ReplicatedTest(DefaultsTest):
         self.server.stop()
         self.assertRaisesRegex(CommandError, "--detach", self.server.varve, "pin", "audit")
         self.server.flags = ("--drain=0s", "--detach")
+        self.server.start()
+        self.server.sql("SELECT 1")
+        self.server.stop()  # the lake is detached, although no client has committed
+        self.server.varve("pin", "audit")
+        self.server.flags = ("--drain=0s",)
         self.server.start()
         self.assertEqual(self.server.attach().sql(f"INSERT INTO t VALUES (1); {ROWS}"), [(201,)])
 
