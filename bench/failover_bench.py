@@ -56,8 +56,8 @@ class Server:
         with open(f"{self.directory}.log", "a") as log:
             self.process = subprocess.Popen(
                 [harness.program("VARVE"), "serve", f"--catalog={self.directory}", f"--store={self.store}",
-                 f"--listen=127.0.0.1:{self.port}", f"--http=127.0.0.1:{self.http}", "--take-over-after=2s",
-                 ], stdout=subprocess.PIPE, stderr=log, env=os.environ | environment)
+                 f"--listen=127.0.0.1:{self.port}", f"--http=127.0.0.1:{self.http}", "--take-over-after=2s"],
+                stdout=subprocess.PIPE, stderr=log, env=os.environ | environment)
         assert self.process.stdout and self.process.stdout.readline(), Path(log.name).read_text()
 
     def stop(self, how: signal.Signals = signal.SIGKILL) -> None:

@@ -24,7 +24,6 @@
 namespace varve {
 namespace {
 
-constexpr std::string_view kBase = "base/";
 constexpr std::string_view kProbe = "probe/";
 constexpr absl::Duration kLongestPause = absl::Seconds(1);
 // Enough of an entry to tell its kind: its field comes first, and is left out for data.
@@ -48,7 +47,8 @@ std::optional<uint64_t> SlotOf(std::string_view name, std::string_view folder) {
 }
 
 std::string BaseName(const LogPosition& position) {
-  return StrCat(SlotName(kBase, position.slot), "-", absl::Hex(position.last, absl::kZeroPad16));
+  return StrCat(SlotName(kBaseFolder, position.slot), "-",
+                absl::Hex(position.last, absl::kZeroPad16));
 }
 
 uint64_t HashOf(std::string_view bytes) {
@@ -187,8 +187,8 @@ std::string SlotName(std::string_view folder, uint64_t slot) {
 absl::StatusOr<bool> HasLogGrown(ObjectStore* store, uint64_t slot) {
   VARVE_ASSIGN_OR_RETURN(const std::optional<std::string> head,
                          store->Get(SlotName(kLogFolder, slot), kHeadBytes));
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> bases, store->List(kBase));
-  return head.has_value() || (!bases.empty() && SlotOf(bases.back(), kBase) > slot);
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> bases, store->List(kBaseFolder));
+  return head.has_value() || (!bases.empty() && SlotOf(bases.back(), kBaseFolder) > slot);
 }
 
 absl::StatusOr<bool> SharedLog::Exists() {
@@ -232,11 +232,11 @@ absl::Status SharedLog::Probe() {
 }
 
 absl::StatusOr<std::vector<SharedLog::Base>> SharedLog::Bases() {
-  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names, store_->List(kBase));
+  VARVE_ASSIGN_OR_RETURN(const std::vector<std::string> names, store_->List(kBaseFolder));
   std::vector<Base> bases;
   for (const std::string& name : names) {
     Base base{.name = name};
-    const std::optional<uint64_t> slot = SlotOf(name, kBase);
+    const std::optional<uint64_t> slot = SlotOf(name, kBaseFolder);
     if (slot.has_value() &&
         absl::SimpleHexAtoi(name.substr(name.rfind('-') + 1), &base.position.last)) {
       base.position.slot = *slot;
@@ -674,7 +674,7 @@ absl::StatusOr<uint64_t> SharedLog::CleanUp() {
 }
 
 absl::Status RemoveLog(ObjectStore* store, uint64_t last_slot) {
-  for (const std::string_view folder : {kBase, kFilesFolder, kLogFolder}) {
+  for (const std::string_view folder : {kBaseFolder, kFilesFolder, kLogFolder}) {
     VARVE_ASSIGN_OR_RETURN(std::vector<std::string> names, store->List(folder));
     std::erase_if(names, [&](const std::string& name) {
       const std::optional<uint64_t> slot = SlotOf(name, folder);  // none: it is not the log's

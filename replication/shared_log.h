@@ -261,6 +261,7 @@ absl::Status EndLog(ObjectStore* store, uint64_t slot);
 
 inline constexpr std::string_view kFilesFolder = "file/";  // of bases, and columnar ones
 inline constexpr std::string_view kLogFolder = "log/";
+inline constexpr std::string_view kBaseFolder = "base/";
 // "log/00000000000000000017"
 std::string SlotName(std::string_view folder, uint64_t slot);
 

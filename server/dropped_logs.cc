@@ -37,7 +37,7 @@ absl::Status CopyObject(ObjectStore* store, const std::string& from, const std::
 // Copies the objects of the slots below `end`. Those from there on belong to a later lake.
 absl::Status CopyLog(ObjectStore* store, const std::string& from, const std::string& to,
                      uint64_t end, const std::string& scratch) {
-  for (const std::string_view folder : {kLogFolder, kFilesFolder, std::string_view("base/")}) {
+  for (const std::string_view folder : {kLogFolder, kFilesFolder, kBaseFolder}) {
     VARVE_ASSIGN_OR_RETURN(std::vector<std::string> names, store->List(StrCat(from, folder)));
     // A base backup and its files are named by the slot that follows them.
     const std::string limit = from + SlotName(folder, folder == kLogFolder ? end : end + 1);

@@ -73,11 +73,11 @@ Command CloneCommand() {
   return {
       .name = "clone",
       .arguments = "PATH",
-      .summary = "create an independent lake that shares this one's data files",
+      .summary = "create a second lake that shares this one's data files",
       .details =
           "The clone has the retained history and its own UUID and data path. It never deletes\n"
-          "this lake's files. This lake gets a tag clone/…, which keeps the files of the\n"
-          "clone's last snapshot; drop the tag when you remove the clone.\n"
+          "this lake's files. This lake gets a tag clone/…, which keeps the files that the\n"
+          "clone reads; drop the tag when you remove the clone.\n"
           "For a backup, see 'varve checkpoint'.",
       .flags = {kCatalogFlag,
                 kRefFlag,

@@ -161,8 +161,8 @@ class SessionTransaction {
   void Restore(const Savepoint& savepoint);
   std::vector<Savepoint>::iterator FindSavepoint(std::string_view name);
   void NoteReads(const PgQuery__Node* statement);
-  // Runs the commit pipeline on the changes in a lake.
   absl::Status AdmitNewLake(const LakeTransaction& lake) const;
+  // Runs the commit pipeline on the changes in a lake.
   absl::Status PrepareToCommit(LakeTransaction* lake, ClientFileChecks* files = nullptr) const;
   // Of a schema that it has created, ahead of the commit that decides.
   absl::Status CommitEarly(LakeTransaction* lake);

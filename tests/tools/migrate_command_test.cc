@@ -72,11 +72,11 @@ TEST_F(MigrateCommand, SaysWhatItWouldDoAndDoesIt) {
 
 TEST_F(MigrateCommand, RefusesTheWayBackAndVersionsThereAreNot) {
   ASSERT_EQ(Run({"migrate", "--to=1.1"}).exit_code, 0);
-  const Outcome back = Run({"migrate", "--to=1.1", "--to=1.0"});
+  const Outcome back = Run({"migrate", "--to=1.0"});
   EXPECT_EQ(back.exit_code, 11);
   EXPECT_THAT(back.err, HasSubstr("no way back"));
   EXPECT_THAT(Lines(back.err), SizeIs(1));
-  const Outcome unknown = Run({"migrate", "--to=1.1", "--to=2.0"});
+  const Outcome unknown = Run({"migrate", "--to=2.0"});
   EXPECT_EQ(unknown.exit_code, 2);
   EXPECT_THAT(unknown.out, IsEmpty());
 }
