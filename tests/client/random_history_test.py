@@ -127,7 +127,7 @@ class CorrectionTest(unittest.TestCase):
     def test_tags_need_the_replaced_files(self):
         self.assert_fails_without("replaced-files", "cannot be tagged|later snapshots|wrong count",
                                   "stop_inlining create_table insert_file insert_file merge create_tag create_tag",
-                                  flags=())  # with the right to write files, the server cuts the merged one instead
+                                  flags=["--forbid-new-files"])  # otherwise the server cuts the merged file
 
 
 class ConcurrentHistoryTest(unittest.TestCase):
@@ -141,5 +141,5 @@ class ConcurrentHistoryTest(unittest.TestCase):
     def test_tables_become_unreadable_unless_the_server_retracts(self):
         with self.assertRaises(HistoryFailed) as caught:
             for seed in range(1, 100):
-                concurrent.run(concurrent.make_plan(seed), Tally(), flags=())
+                concurrent.run(concurrent.make_plan(seed), Tally(), flags=["--noretract-abandoned"])
         self.assertRegex(caught.exception.reason, MISSING_FILE)

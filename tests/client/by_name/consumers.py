@@ -21,6 +21,14 @@ class Mirror:
             SELECT snapshot_id, change_type IN ('insert', 'update_postimage') AS is_there, id{columns}
             FROM ducklake_table_changes(current_catalog(), '{schema}', '{name}', {first}, {last}) ORDER BY ALL""")
 
+    def exists_at(self, table, snapshot):
+        schema, name = table.name.split(".")
+        return bool(self.lake.metadata(self.lake.main, f"""
+            SELECT 1 FROM ducklake_table t JOIN ducklake_schema s USING (schema_id)
+            JOIN ducklake_table earlier USING (table_id)
+            WHERE t.end_snapshot IS NULL AND t.table_name = '{name}' AND schema_name = '{schema}'
+            AND earlier.begin_snapshot <= {snapshot} AND {snapshot} < coalesce(earlier.end_snapshot, 1e9)"""))
+
     def meets_fault(self, table, first, last):
         """Whether DuckDB is known to list the changes of these snapshots wrongly (docs/wrong-answers.md)."""
         lake, (schema, name) = self.lake, table.name.split(".")
@@ -55,10 +63,13 @@ class Mirror:
         try:
             rows, changes = dict(known.rows), self.changes(table, first, last)
         except CommandError as error:
-            if not (advice := re.search(r"delete all rows, and go on from (\d+)", error.message)):
+            if not (advice := re.search(r"DuckDB 1.5 would list wrongly.* at snapshot (\d+)", error.message)):
                 raise
-            self.lake.tally["drops that the feed refuses"] += 1
-            return self.follow(known.with_rows({}), table, int(advice[1]), last, is_undo)
+            snapshot = int(advice[1])
+            self.lake.tally["ranges that the feed refuses"] += 1
+            if self.exists_at(table, snapshot):
+                return  # the mirror is copied afresh
+            return self.follow(known.with_rows({}), table, snapshot + 1, last, is_undo)
         for _, is_there, key, *values in changes:
             rows.pop(key, None)
             if is_there:

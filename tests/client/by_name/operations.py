@@ -183,7 +183,7 @@ def load_as_limited_user(lake):
     def as_loader(*arguments):
         lake.transcript.append("$ PGUSER=loader varve " + " ".join(arguments))
         with mock.patch.dict(os.environ, PGUSER="loader", PGPASSWORD="pw"):
-            return varve(*arguments, f"--server=127.0.0.1:{lake.server.port}/lake")
+            return varve(*lake.server.complete(arguments), f"--server=127.0.0.1:{lake.server.port}/lake")
 
     lake.varve("sql", "-c", f"GRANT INSERT ON {table.name} TO loader")
     as_loader("branch", "create", name, f"--from={parent.name}")

@@ -185,7 +185,7 @@ def attempt(duck, step):
     return "done", ""
 
 
-def run(plan, tally, flags=("--retract-abandoned",)):
+def run(plan, tally, flags=()):
     """Runs a plan on a new server. Raises HistoryFailed."""
     with Server(*flags) as server:
         create_lake(server)
