@@ -230,7 +230,7 @@ absl::Status CheckConstraints(PipelineRun& run) {
 }
 
 absl::Status CheckPathOfNewFiles(PipelineRun& run) {
-  return run.pending.statements->CheckNewFiles();
+  return run.pending.statements->CheckNewFiles(run.pending.retired_ids != nullptr);
 }
 
 absl::Status CheckPostcondition(PipelineRun& run) {

@@ -158,9 +158,10 @@ absl::Status CheckNewFilesExist(const RowTransaction& rows) {
   const std::vector<std::string> missing = storage.FindMissing(files).missing;
   if (missing.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      StrCat("nothing was committed: an orphan deletion without a grace period has deleted the new "
-             "file ",
-             FileNameOf(missing.front()), "; run the transaction again"));
+      StrCat("nothing was committed: the new file ", FileNameOf(missing.front()),
+             " is not in the lake's data path. Either an orphan deletion without a grace period "
+             "has deleted it, or the client still uses the path of a dropped lake. Attach the lake "
+             "again, and repeat the transaction"));
 }
 
 absl::Status CheckBorrowsNothingOfNeighbors(const RowTransaction& rows,

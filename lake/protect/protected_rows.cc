@@ -222,7 +222,7 @@ absl::StatusOr<std::vector<std::string>> ProtectedRows::FormerDataPaths() const 
   return ReadFormerDataPaths(*rows_.base().state());
 }
 
-absl::Status ProtectedRows::CheckNewFiles() {
+absl::Status ProtectedRows::CheckNewFiles(bool follows_dropped_lake) {
   const CommitView commit(&rows_);
   if (!is_duckdb_ && commit.adds_one_snapshot()) {
     VARVE_RETURN_IF_ERROR(CheckNewFilesAreNotAboveDataPath(rows_));
@@ -234,7 +234,8 @@ absl::Status ProtectedRows::CheckNewFiles() {
   // A client that retries has written its files before this transaction began.
   constexpr absl::Duration kLongestRetries = absl::Hours(1);
   if (uses_storage_ && commit.adds_one_snapshot() &&
-      MainOf(catalog_).listener<OrphanSearches>().WasActiveSince(begun_ - kLongestRetries)) {
+      (follows_dropped_lake ||
+       MainOf(catalog_).listener<OrphanSearches>().WasActiveSince(begun_ - kLongestRetries))) {
     VARVE_RETURN_IF_ERROR(CheckNewFilesExist(rows_));
   }
   if (knowledge_ == nullptr || knowledge_->has_written_there) return absl::OkStatus();

@@ -90,7 +90,8 @@ class ProtectedRows {
   // Steps of the commit pipeline (lake/commit_pipeline.h).
   absl::Status CompleteExpiry();
   absl::Status UnscheduleNeededFiles();
-  absl::Status CheckNewFiles();
+  // A lake that `follows_dropped_lake` of its name may have clients that still use that one's path.
+  absl::Status CheckNewFiles(bool follows_dropped_lake);
 
  private:
   // Who holds files and snapshots, decided once for each base state: the scans that make up a

@@ -85,6 +85,19 @@ class StorageTest(DefaultsTest):
         self.assertRaises(CommandError, duck.sql, "COMMIT")
         self.assertEqual(self.server.attach().sql(ROWS), [(200,)])
 
+    def test_a_client_of_a_dropped_lake_commits_no_file_from_its_former_path(self):
+        stale = self.server.attach()
+        stale.sql(TWO_FILES)
+        self.server.sql("DROP DATABASE lake WITH (FORCE)", lake="postgres")
+        self.server.sql("CREATE DATABASE lake", lake="postgres")
+        fresh = self.server.new_shell()
+        fresh.sql(f"ATTACH 'ducklake:postgres:{self.server.conninfo()}' AS lake (DATA_PATH '{self.folder}/new/');"
+                  "USE lake; CREATE TABLE t (i BIGINT)")
+        with contextlib.suppress(CommandError):
+            stale.sql(ROWS)  # it notices that its connection is gone
+        self.assertRaisesRegex(CommandError, "Attach the lake again", stale.sql, "INSERT INTO t FROM range(100)")
+        self.assertEqual(fresh.sql(f"INSERT INTO t FROM range(50); {ROWS}"), [(50,)])
+
 
 class RevokingRelay(Relay):
     """Calls `revoke` between a commit and its answer."""
