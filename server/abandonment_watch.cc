@@ -121,9 +121,10 @@ absl::Duration TimeToNextDoubt(const Catalog& main) {
                    sweeps ? watched.next_sweep - SteadyNow() : absl::InfiniteDuration()});
 }
 
-void AbandonmentWatch::Watch(Catalog* main, bool retracts,
+void AbandonmentWatch::Watch(Catalog* main, bool uses_storage, bool retracts,
                              const std::function<bool()>& is_cancelled) {
-  retracts_ = retracts;
+  uses_storage_ = uses_storage;
+  retracts_ = retracts && uses_storage;
   is_cancelled_ = is_cancelled;
   absl::Status status = RunDueChecks(main);
   status.Update(WatchBranches(main));
@@ -198,7 +199,7 @@ absl::Status AbandonmentWatch::Check(Catalog* catalog, const CommitsInDoubt::Che
       CheckAbandonment(catalog, check.snapshot, Probe(), check.may_be_unanswered);
   if (is_cancelled_()) return absl::OkStatus();  // it stays in doubt for the next start
   if (!checked.ok()) {
-    doubts.NoteCheckFailed(check);
+    doubts.NoteCheckFailed(check, /*may_recover=*/uses_storage_);
     return checked.status();
   }
   std::optional<Abandonment> found = *checked;

@@ -386,7 +386,7 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
         .runs_on_followers = true,
         .run =
             [abandonments, retracts = options.retracts_abandoned](const JobRun& run) {
-              abandonments->Watch(run.catalog, retracts && run.uses_storage, run.is_cancelled);
+              abandonments->Watch(run.catalog, run.uses_storage, retracts, run.is_cancelled);
               return absl::OkStatus();
             }}},
   };

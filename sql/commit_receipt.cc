@@ -59,10 +59,9 @@ class DoubtWait : public Wait {
 
   absl::Status CheckNoneIsAbandoned() const {
     const std::optional<SnapshotId> abandoned = doubts().FindAbandoned(ids_);
-    if (!abandoned.has_value()) return absl::OkStatus();
-    constexpr std::string_view kObjectNotInPrerequisiteState = "55000";
+    if (!abandoned.has_value()) return CheckKeepsHistory();
     const std::shared_ptr<const Ref> ref = lake_->lake->catalog->LatestState()->ref;
-    return MakeError(kObjectNotInPrerequisiteState,
+    return MakeError(sqlstate::kObjectNotInPrerequisiteState,
                      StrCat("nothing was committed: the transaction builds on snapshot ",
                             *abandoned, ", whose files are gone; run 'varve retract ", *abandoned,
                             ref == nullptr ? "" : StrCat(" --ref=", ref->name),
@@ -71,6 +70,19 @@ class DoubtWait : public Wait {
 
  private:
   CommitsInDoubt& doubts() const { return lake_->lake->catalog->listener<CommitsInDoubt>(); }
+
+  absl::Status CheckKeepsHistory() const {
+    const RowTransaction& rows = lake_->rows;
+    if (rows.last_snapshot() != rows.base().last_snapshot()) return absl::OkStatus();
+    const std::optional<SnapshotId> unrepaired = doubts().FindUnrepaired(ids_);
+    if (!unrepaired.has_value()) return absl::OkStatus();
+    return MakeError(
+        sqlstate::kObjectNotInPrerequisiteState,
+        StrCat("nothing was committed: the transaction would erase history that is needed to "
+               "repair snapshot ",
+               *unrepaired,
+               ", whose files are gone or cannot be checked now; 'varve doctor' says what to do"));
+  }
 
   absl::StatusOr<bool> IsOverElseWake(const std::function<void()>& wake) {
     if (!doubts().MustWaitFor(ids_, wake)) return true;

@@ -212,8 +212,10 @@ absl::Status FindAbandonedCommits(
           StrCat("no file of the lake is found below ", files.data_path(),
                  " from here; if clients miss one, name it to 'varve retract'"));
     }
-    VARVE_RETURN_IF_ERROR(
-        visit({.snapshot = snapshot, .files = paths.size(), .path = paths.front()}));
+    VARVE_RETURN_IF_ERROR(visit({.snapshot = snapshot,
+                                 .files = paths.size(),
+                                 .path = paths.front(),
+                                 .is_current = ends.contains(kNoEnd)}));
   }
   return absl::OkStatus();
 }

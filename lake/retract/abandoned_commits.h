@@ -28,7 +28,8 @@ namespace varve {
 struct AbandonedCommit {
   SnapshotId snapshot = 0;
   uint64_t files = 0;
-  std::string path;  // of one of them
+  std::string path;         // of one of them
+  bool is_current = false;  // the latest snapshot still has one of them
 };
 
 struct AbandonedCommitSearch {

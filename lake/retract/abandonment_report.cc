@@ -58,14 +58,15 @@ absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, Sn
       found = {commit.snapshot, commit.path,
                StrCat(is_inherited ? "the commit is inherited from another catalog"
                                    : "nothing shows that its client gave it up",
-                      "; put the files back or run 'varve relocate', or else give up their rows")};
+                      "; put the files back or run 'varve relocate', or else give up their rows"),
+               commit.is_current};
       return absl::OkStatus();
     }
     absl::Status possible = Retract(catalog, commit.snapshot, {.dry_run = true}).status();
     // These may pass, whereas an obstacle ends the commit's protection.
     if (absl::IsAborted(possible) || absl::IsUnavailable(possible) || IsIoError(possible))
       return possible;
-    found = {commit.snapshot, commit.path, std::string(MessageOf(possible))};
+    found = {commit.snapshot, commit.path, std::string(MessageOf(possible)), commit.is_current};
     return absl::OkStatus();
   };
   VARVE_RETURN_IF_ERROR(FindAbandonedCommits(

@@ -16,8 +16,9 @@ namespace varve {
 
 struct Abandonment {
   SnapshotId snapshot = 0;
-  std::string path;      // of a missing file
-  std::string obstacle;  // why it cannot be retracted; empty: it can
+  std::string path;         // of a missing file
+  std::string obstacle;     // why it cannot be retracted; empty: it can
+  bool is_current = false;  // the latest snapshot has a missing file
 
   bool operator==(const Abandonment&) const = default;
 };

@@ -31,7 +31,7 @@ constexpr std::chrono::seconds kRecentFlush(10);
 constexpr std::chrono::milliseconds kFirstCheckPause(200);
 // Linux gives up a silent connection after 2 hours and 11 minutes (tcp(7)).
 constexpr std::chrono::hours kLongestCheckPause(3);
-constexpr std::chrono::seconds kLongestPauseIfAbandoned(30);
+constexpr std::chrono::seconds kLongestPauseIfUnrepaired(30);
 // The client of an older commit is unlikely to give up just when a new writer starts.
 constexpr absl::Duration kRecentInheritedCommit = absl::Minutes(1);
 
@@ -76,6 +76,11 @@ bool CommitsInDoubt::Entry::Holds(Clock::time_point now) const {
   return now < (stage == Stage::kFollowUp ? *held_until : *held_until + kLongestCheck);
 }
 
+bool CommitsInDoubt::Entry::NeedsHistory() const {
+  if (abandonment.has_value()) return Refuses() || abandonment->is_current;
+  return stage != Stage::kFollowUp && may_be_unanswered && held_until.has_value();
+}
+
 void CommitsInDoubt::Entry::Doubt() {
   stage = Stage::kInDoubt;
   next_check = Clock::now();
@@ -89,8 +94,11 @@ void CommitsInDoubt::Entry::Release() {
 }
 
 void CommitsInDoubt::Entry::ScheduleCheck(Clock::time_point checked) {
-  if (abandonment.has_value()) pause = std::min<Clock::duration>(pause, kLongestPauseIfAbandoned);
-  next_check = std::min(checked + pause, held_until.value_or(Clock::time_point::max()));
+  if (abandonment.has_value() || NeedsHistory()) {
+    pause = std::min<Clock::duration>(pause, kLongestPauseIfUnrepaired);
+  }
+  next_check = checked + pause;
+  if (held_until > checked) next_check = std::min(next_check, *held_until);
   if (retained_until > checked) next_check = std::min(next_check, retained_until);
   pause *= 2;
 }
@@ -211,15 +219,15 @@ absl::StatusOr<std::vector<CommitsInDoubt::Id>> CommitsInDoubt::FindDependencies
   };
   std::vector<Candidate> candidates;
   const bool only_appends = OnlyAppends(transaction);
+  const bool edits_history = transaction.last_snapshot() == transaction.base().last_snapshot();
   // This includes DuckDB's clean-up after a flush, which must never be refused.
-  if (only_appends && transaction.last_snapshot() == transaction.base().last_snapshot()) {
-    return std::vector<Id>();
-  }
+  if (only_appends && edits_history) return std::vector<Id>();
   {
     const std::lock_guard lock(mutex_);
     const Clock::time_point now = Clock::now();
     for (const auto& [id, entry] : entries_) {
-      if ((entry.Holds(now) || entry.Refuses()) && (entry.may_define || !only_appends) &&
+      if ((entry.Holds(now) || entry.Refuses() || (edits_history && entry.NeedsHistory())) &&
+          (entry.may_define || !only_appends) &&
           entry.snapshot <= transaction.base().last_snapshot()) {
         candidates.push_back({id, entry.snapshot, entry.dependents});
       }
@@ -253,10 +261,19 @@ bool CommitsInDoubt::MustWaitFor(std::span<const Id> ids, const std::function<vo
 }
 
 std::optional<SnapshotId> CommitsInDoubt::FindAbandoned(std::span<const Id> ids) const {
+  return Find(ids, &Entry::Refuses);
+}
+
+std::optional<SnapshotId> CommitsInDoubt::FindUnrepaired(std::span<const Id> ids) const {
+  return Find(ids, &Entry::NeedsHistory);
+}
+
+std::optional<SnapshotId> CommitsInDoubt::Find(std::span<const Id> ids,
+                                               bool (Entry::*is_wanted)() const) const {
   const std::lock_guard lock(mutex_);
   for (const Id id : ids) {
     const auto found = entries_.find(id);
-    if (found != entries_.end() && found->second.Refuses()) return found->second.snapshot;
+    if (found != entries_.end() && (found->second.*is_wanted)()) return found->second.snapshot;
   }
   return std::nullopt;
 }
@@ -335,7 +352,7 @@ bool CommitsInDoubt::NoteChecked(const Catalog& catalog, const Check& check,
     if (entry.retained_until - kDoubtHold > check.begun) found.reset();  // retracted meanwhile
     is_news = entry.abandonment != found;
     entry.abandonment = std::move(found);
-    if (entry.Refuses()) {
+    if (entry.abandonment.has_value() && entry.NeedsHistory()) {
       entry.held_until.reset();
       // A new hold would not reach below a horizon that has been raised since.
       if (entry.retention == nullptr) entry.retention = std::move(retention);
@@ -348,9 +365,12 @@ bool CommitsInDoubt::NoteChecked(const Catalog& catalog, const Check& check,
   return is_news;
 }
 
-void CommitsInDoubt::NoteCheckFailed(const Check& check) {
+void CommitsInDoubt::NoteCheckFailed(const Check& check, bool may_recover) {
   Update(check.id, [&](Entry& entry) {
-    if (!entry.Refuses()) entry.Release();
+    if (entry.stage != Stage::kInDoubt) return true;  // the answer has arrived meanwhile
+    if (!entry.Refuses() && !(may_recover && entry.NeedsHistory())) entry.Release();
+    if (entry.held_until.has_value())
+      entry.held_until = check.begun - kLongestCheck;  // nobody waits
     entry.ScheduleCheck(check.begun);
     return true;
   });

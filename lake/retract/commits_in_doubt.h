@@ -11,6 +11,10 @@
 //       ▼
 //   abandoned: dependents are refused until it is retracted
 //
+// Only a look at the files ends the protection of history. While the storage does not answer, or a
+// commit is abandoned and cannot be retracted, dependents go on. But nobody may erase what the
+// commit has replaced, because a retraction or a restore needs that.
+//
 // This class asks no storage. The server does, and reports here (server/abandonment_watch.h).
 //
 // Thread-safety: any thread. Ownership: the catalog's (Catalog::listener); each `catalog` argument
@@ -73,6 +77,8 @@ class CommitsInDoubt : public LastingListener {
   bool MustWaitFor(std::span<const Id> ids, const std::function<void()>& wake);
   // The snapshot of one that is abandoned, and can be retracted.
   std::optional<SnapshotId> FindAbandoned(std::span<const Id> ids) const;
+  // The snapshot of one that may yet need a repair, so that its history must not be erased.
+  std::optional<SnapshotId> FindUnrepaired(std::span<const Id> ids) const;
 
   // Waits until the commits up to a snapshot are settled. Returns what FindAbandoned does.
   std::optional<SnapshotId> AwaitUpTo(SnapshotId last);
@@ -96,8 +102,9 @@ class CommitsInDoubt : public LastingListener {
   std::vector<Check> DueChecks();
   // `found`: nullopt if it is not abandoned. Returns whether that is news.
   bool NoteChecked(const Catalog& catalog, const Check& check, std::optional<Abandonment> found);
-  // The storage cannot be asked, so waiting is of no use.
-  void NoteCheckFailed(const Check& check);
+  // The storage cannot be asked, so waiting is of no use. If it `may_recover`, the commit keeps its
+  // history until a check succeeds.
+  void NoteCheckFailed(const Check& check, bool may_recover);
   void NoteRetracted(SnapshotId snapshot, SnapshotId by);
 
   // The newest first.
@@ -137,11 +144,13 @@ class CommitsInDoubt : public LastingListener {
              !abandonment.has_value();
     }
     bool Refuses() const { return abandonment.has_value() && abandonment->obstacle.empty(); }
+    bool NeedsHistory() const;
     void Doubt();
     void Release();
     void ScheduleCheck(Clock::time_point checked);
   };
   absl::Status Inherit(const Catalog& catalog);
+  std::optional<SnapshotId> Find(std::span<const Id> ids, bool (Entry::*is_wanted)() const) const;
   // Does nothing if the entry is gone. `change` returns whether it stays.
   void Update(Id id, const std::function<bool(Entry&)>& change);
 

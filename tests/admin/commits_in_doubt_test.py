@@ -271,6 +271,47 @@ class LostAnswerTest(DoubtTest):
         self.assertNotRegex(str(caught.exception), RETRY_WORDS)
 
 
+class HistoryTest(DoubtTest):
+    """An expiry would erase file 20, which the commit in doubt has replaced."""
+
+    EXPIRY = ("DELETE FROM ducklake_snapshot WHERE snapshot_id < 3;"
+              "DELETE FROM ducklake_data_file WHERE data_file_id = 20")
+
+    def crash_while_storage_is_away(self, *flags):
+        self.start(*flags, retracts=True)
+        self.commit(OVERWRITE)
+        self.server.kill()
+        self.file(DOUBTFUL).unlink()
+        (self.folder / "data").rename(self.folder / "away")
+        self.server = self.serve(self.catalog, *flags, retracts=True)
+
+    def test_an_outage_and_a_restart_leave_the_commit_repairable(self):
+        self.crash_while_storage_is_away()
+        self.assertEqual(self.server.sql(self.EXPIRY), "55000")
+        self.server.process.terminate()
+        self.server.process.wait()
+        self.server = self.serve(self.catalog, retracts=True)
+        self.assertEqual(self.server.sql(self.EXPIRY), "55000")
+        (self.folder / "away").rename(self.folder / "data")
+        self.await_true(lambda: self.live_files() == [20])
+
+    def test_after_a_dependent_commit_a_restore_remains(self):
+        self.crash_while_storage_is_away()
+        with mock.patch.object(self, "files", self.folder / "away/main/t"):
+            self.commit(DEPENDENT).close()
+        (self.folder / "away").rename(self.folder / "data")
+        self.assertIn("snapshot 4 depends on it", self.await_true(self.advice)[0])
+        self.assertEqual(self.server.sql(self.EXPIRY), "55000")
+        self.must("restore", "unique_visitors", f"--to={DOUBTFUL - 1}", "--metadata-only", self.catalog)
+        self.assertEqual(self.server.sql("SELECT path FROM ducklake_data_file WHERE end_snapshot IS NULL"),
+                         [(self.file(2).name,)])
+        self.await_true(lambda: not self.advice())
+
+    def test_a_catalog_only_lake_expires_as_postgresql_does(self):
+        self.crash_while_storage_is_away("--catalog-only")
+        self.assertEqual(self.server.sql(self.EXPIRY), [])
+
+
 class NewWriterTest(DoubtTest):
     def test_after_a_kill_nothing_builds_on_the_last_commits(self):
         self.start()
