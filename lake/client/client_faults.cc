@@ -101,15 +101,17 @@ absl::Status CorrectByFiles(const FaultContext& context) {
   return files == nullptr ? absl::OkStatus() : (files->*kCorrect)(context.rows);
 }
 
-template <absl::Status (ClientFileChecks::*kCheck)(const RowTransaction&)>
-absl::Status CheckByFiles(const FaultContext& context) {
+absl::Status RequireNoUncountedNulls(const FaultContext& context) {
   ClientFileChecks* const files = context.pending.files;
-  return files == nullptr ? absl::OkStatus() : (files->*kCheck)(*context.rows);
+  const bool client_has_looked = context.pending.client == ClientKind::kDuckDb20;
+  return files == nullptr ? absl::OkStatus()
+                          : files->CheckUncountedNulls(*context.rows, client_has_looked);
 }
 
 absl::Status RequirePositionsOfFlush(const FaultContext& context) {
   VARVE_RETURN_IF_ERROR(CheckFlushPositions(CommitView(context.rows)));
-  return CheckByFiles<&ClientFileChecks::CheckFlushedDeletes>(context);
+  ClientFileChecks* const files = context.pending.files;
+  return files == nullptr ? absl::OkStatus() : files->CheckFlushedDeletes(*context.rows);
 }
 
 absl::Status RequireReadDeletes(const FaultContext& context) {
@@ -332,7 +334,7 @@ constexpr auto kClientFaults = std::to_array<ClientFault>({
      .clients = "DuckDB 1.5",
      .phase = FaultPhase::kRefusal,
      .triggers = {kColumn},
-     .run = CheckByFiles<&ClientFileChecks::CheckUncountedNulls>},
+     .run = RequireNoUncountedNulls},
 });
 
 constexpr bool FollowsItsPredecessor(const ClientFault& fault) {

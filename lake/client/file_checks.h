@@ -33,8 +33,9 @@ class ClientFileChecks {
   virtual absl::Status CorrectNanFlags(RowTransaction* rows) = 0;
   // Returns a violation if the delete files of a flush name other rows than those that had ended.
   virtual absl::Status CheckFlushedDeletes(const RowTransaction& rows) = 0;
-  // Returns a violation if a new NOT NULL meets a NULL that no statistic counts.
-  virtual absl::Status CheckUncountedNulls(const RowTransaction& rows) = 0;
+  // Returns a violation if a new NOT NULL meets a NULL that no statistic counts. A file that cannot
+  // be read is one too, unless the `client_has_looked` for NULLs itself.
+  virtual absl::Status CheckUncountedNulls(const RowTransaction& rows, bool client_has_looked) = 0;
 };
 
 }  // namespace varve

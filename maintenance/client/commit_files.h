@@ -35,8 +35,8 @@ class CommitFiles final : public ClientFileChecks {
   absl::Status CheckFlushedDeletes(const RowTransaction& rows) override {
     return CheckDeletesOfFlush(rows, &worker_);
   }
-  absl::Status CheckUncountedNulls(const RowTransaction& rows) override {
-    return varve::CheckUncountedNulls(rows, &worker_);
+  absl::Status CheckUncountedNulls(const RowTransaction& rows, bool client_has_looked) override {
+    return varve::CheckUncountedNulls(rows, client_has_looked, &worker_);
   }
 
   // Call this once the transaction may have committed.

@@ -64,7 +64,8 @@ class NullCheck {
         directories_(std::move(directories)),
         worker_(*worker) {}
 
-  absl::Status CheckTable(int64_t table, const UncountedColumns& uncounted) {
+  absl::Status CheckTable(int64_t table, const UncountedColumns& uncounted,
+                          bool client_has_looked) {
     VARVE_ASSIGN_OR_RETURN(auto files,
                            ReadChosenFiles(base_, directories_, table, uncounted.files));
     VARVE_RETURN_IF_ERROR(AddDeletesOfCommit(table, &files));
@@ -75,6 +76,7 @@ class NullCheck {
       RunCancellably([this] { return IsLate(); },
                      [&] { column = FindColumnWithNull(file, uncounted.columns); });
       if (!column.ok()) {
+        if (client_has_looked) return absl::OkStatus();
         return InvalidCommit(
             "null-in-not-null-column",
             StrCat("DuckDB has not counted the NULLs in data file ", file.data.id,
@@ -150,7 +152,8 @@ class NullCheck {
 
 }  // namespace
 
-absl::Status CheckUncountedNulls(const RowTransaction& rows, CommitWorker* worker) {
+absl::Status CheckUncountedNulls(const RowTransaction& rows, bool client_has_looked,
+                                 CommitWorker* worker) {
   const CommitView commit(&rows);
   if (!commit.Changes(kColumn) || !commit.adds_one_snapshot()) return absl::OkStatus();
   VARVE_ASSIGN_OR_RETURN(const auto tables, FindUncountedColumns(commit));
@@ -159,7 +162,7 @@ absl::Status CheckUncountedNulls(const RowTransaction& rows, CommitWorker* worke
                          LoadDirectories(worker->catalog(), rows.base()));
   NullCheck check(&rows, std::move(directories), worker);
   for (const auto& [table, uncounted] : tables)
-    VARVE_RETURN_IF_ERROR(check.CheckTable(table, uncounted));
+    VARVE_RETURN_IF_ERROR(check.CheckTable(table, uncounted, client_has_looked));
   return absl::OkStatus();
 }
 

@@ -12,7 +12,9 @@
 namespace varve {
 
 // Returns the violation null-in-not-null-column (lake/guard/violation.h) if a stored file has such
-// a NULL in a row that is live after the commit, or cannot be read.
-absl::Status CheckUncountedNulls(const RowTransaction& rows, CommitWorker* worker);
+// a NULL in a row that is live after the commit, or cannot be read and the client has not looked
+// for NULLs itself.
+absl::Status CheckUncountedNulls(const RowTransaction& rows, bool client_has_looked,
+                                 CommitWorker* worker);
 
 }  // namespace varve
