@@ -1,8 +1,10 @@
 #include "refs/branch_doubts.h"
 
+#include <cassert>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -10,6 +12,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/ref_state.h"
+#include "lake/files/ownership.h"
 #include "lake/retract/commits_in_doubt.h"
 #include "objects/file_probe.h"
 #include "refs/open_refs.h"
@@ -58,6 +61,27 @@ std::optional<std::set<SnapshotId>> AwaitDoubts(const Catalog& main, const Ref& 
   return std::nullopt;
 }
 
+// Whether a failed look at the branch's files is an outage. A catalog-only lake never sees them.
+absl::StatusOr<bool> IsStorageAway(const Catalog& main, const Ref& ref) {
+  for (const std::shared_ptr<Catalog>& branch : RefsThatAreOpen(main)) {
+    if (branch->LatestState()->ref->fork == ref.fork &&
+        branch->listener<CommitsInDoubt>().AwaitUpTo(kNoEnd).has_value()) {
+      return true;
+    }
+  }
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(main, main.Current()));
+  return ownership.kind == FileOwnership::Kind::kUnknown;
+}
+
+absl::Status RefuseUnchecked(std::string_view doing, const absl::Status& cause) {
+  assert(!cause.ok());
+  return absl::FailedPreconditionError(
+      StrCat("cannot ", doing,
+             " while the lake's storage is out of reach, because a client may have lost the answer "
+             "to a commit and deleted its files (",
+             MessageOf(cause), "); try again when the storage is back, or see 'varve doctor'"));
+}
+
 }  // namespace
 
 std::vector<std::shared_ptr<Catalog>> BranchesThatAreOpen(const Catalog& main) {
@@ -76,8 +100,13 @@ absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch) {
   const std::optional<std::set<SnapshotId>> in_doubt = AwaitDoubts(main, branch);
   FileProbe files;
   const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
-  const std::optional<AbandonedCommit> found =
-      NewestAbandoned(*main.Written().state(), branch, in_doubt, exists).value_or(std::nullopt);
+  const auto checked = NewestAbandoned(*main.Written().state(), branch, in_doubt, exists);
+  if (!checked.ok()) {
+    VARVE_ASSIGN_OR_RETURN(const bool is_away, IsStorageAway(main, branch));
+    return is_away ? RefuseUnchecked(StrCat("merge or update ", branch.Label()), checked.status())
+                   : absl::OkStatus();
+  }
+  const std::optional<AbandonedCommit>& found = *checked;
   if (!found.has_value()) return absl::OkStatus();
   return absl::FailedPreconditionError(StrCat("cannot merge ", branch.Label(),
                                               ": the files of its snapshot ", found->snapshot,
@@ -91,15 +120,20 @@ absl::Status CheckRefMayStartAt(const Catalog& source, SnapshotId snapshot) {
   // The files may be back since the last check, or their table restored.
   FileProbe files;
   const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
-  const std::shared_ptr<const Ref> ref = source.LatestState()->ref;
-  const auto refuse = [&](const AbandonedCommit& /*commit*/) {
-    return absl::FailedPreconditionError(
-        StrCat("the files of snapshot ", *abandoned,
-               " are gone, and a branch or tag would prevent the repair; run 'varve retract ",
-               *abandoned, ref == nullptr ? "" : StrCat(" --ref=", ref->name), "' first"));
+  std::optional<SnapshotId> newest;
+  const auto note = [&](const AbandonedCommit& commit) {
+    newest = newest.value_or(commit.snapshot);
+    return absl::OkStatus();
   };
-  return FindAbandonedCommits(source.Current(),
-                              {.first = *abandoned, .last = *abandoned, .exists = exists}, refuse);
+  const absl::Status checked = FindAbandonedCommits(
+      source.Current(), {.first = *abandoned, .last = snapshot, .exists = exists}, note);
+  if (!checked.ok()) return RefuseUnchecked("create a branch or tag", checked);
+  if (!newest.has_value()) return absl::OkStatus();
+  const std::shared_ptr<const Ref> ref = source.LatestState()->ref;
+  return absl::FailedPreconditionError(
+      StrCat("the files of snapshot ", *newest,
+             " are gone, and a branch or tag would prevent the repair; run 'varve retract ",
+             *newest, ref == nullptr ? "" : StrCat(" --ref=", ref->name), "' first"));
 }
 
 HealthCheck HealthOn(const Catalog& catalog, const Abandonment& abandonment) {

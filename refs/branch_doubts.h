@@ -25,11 +25,12 @@ absl::StatusOr<bool> HasAbandonedCommit(const CatalogState& main, const Ref& ref
                                         const FileExists& exists);
 
 // For a merge. First gives clients that may have lost an answer the time to delete their files.
-// FailedPrecondition: a commit of the branch is abandoned. OK if the files cannot be looked for.
+// FailedPrecondition: a commit of the branch is abandoned, or may be while the storage is away.
 absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch);
 
 // For a new ref, which would prevent a retraction. Waits for the commits in doubt of main or a
-// branch. FailedPrecondition: one up to `snapshot` is abandoned.
+// branch. FailedPrecondition: one up to `snapshot` is abandoned, or may be while the storage is
+// away.
 absl::Status CheckRefMayStartAt(const Catalog& source, SnapshotId snapshot);
 
 // As HealthOf; on a branch, the texts name it.

@@ -77,7 +77,11 @@ bool CommitsInDoubt::Entry::Holds(Clock::time_point now) const {
 }
 
 bool CommitsInDoubt::Entry::NeedsHistory() const {
-  if (abandonment.has_value()) return Refuses() || abandonment->is_current;
+  return MayNeedRetraction() || (abandonment.has_value() && abandonment->is_current);
+}
+
+bool CommitsInDoubt::Entry::MayNeedRetraction() const {
+  if (abandonment.has_value()) return Refuses();
   return stage != Stage::kFollowUp && may_be_unanswered && held_until.has_value();
 }
 
@@ -136,8 +140,11 @@ void CommitsInDoubt::NoteRole(const Catalog& catalog) {
 absl::Status CommitsInDoubt::Inherit(const Catalog& catalog) {
   const ReadView view = catalog.Current();
   if (!CheckHasLake(*view.state()).ok()) return absl::OkStatus();
-  const DoubtRecord record = ReadDoubtRecord(catalog);
+  DoubtRecord record = ReadDoubtRecord(catalog);
   VARVE_ASSIGN_OR_RETURN(const DoubtRecord replicated, ReadReplicatedDoubtRecord(catalog));
+  // Of the commits that this server has not seen as the writer, its predecessor knows more.
+  record.in_doubt.insert(replicated.in_doubt.upper_bound(record.settled_up_to),
+                         replicated.in_doubt.end());
   VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> suspects, SuspectSnapshots(view, record));
   for (const SnapshotId snapshot : suspects) {
     if (record.IsSettled(snapshot)) continue;
@@ -287,7 +294,7 @@ std::optional<SnapshotId> CommitsInDoubt::AwaitUpTo(SnapshotId last) {
     }
   }
   while (MustWaitFor(ids, nullptr)) std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  return FindAbandoned(ids);
+  return Find(ids, &Entry::MayNeedRetraction);
 }
 
 absl::Status CommitsInDoubt::AwaitDeletes(const ReadView& view, int64_t table) {

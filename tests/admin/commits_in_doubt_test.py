@@ -307,6 +307,31 @@ class HistoryTest(DoubtTest):
                          [(self.file(2).name,)])
         self.await_true(lambda: not self.advice())
 
+    def test_no_ref_starts_over_a_commit_whose_files_have_not_been_seen(self):
+        self.crash_while_storage_is_away()
+        for kind in "branch", "tag":
+            self.assertIn("storage is out of reach", varve(kind, "create", "new", self.catalog).stderr)
+        self.must("tag", "create", "earlier", "--at=1", self.catalog)
+
+    def test_a_successor_inherits_the_doubt_beyond_the_last_256(self):
+        store = f"--store=file:{self.folder}/store"
+        self.start(store, retracts=True)
+        connection = self.commit(OVERWRITE)
+        (self.folder / "data").rename(self.folder / "away")
+        self.files = self.folder / "away/main/t"
+        self.file(DOUBTFUL).unlink()
+        self.cut(connection)
+        for _ in range(260):
+            self.commit(INSERT).close()
+        self.await_true(lambda: any(f"doubt {DOUBTFUL}\n".encode() in entry.read_bytes()
+                                    for entry in self.folder.glob("store/log/0*")))
+        self.server.kill()
+        self.server = self.serve(f"--catalog={self.folder}/follower", "--follow", store, retracts=True)
+        self.must("promote", self.server.flag)
+        self.assertEqual(self.server.sql(self.EXPIRY), "55000")
+        (self.folder / "away").rename(self.folder / "data")
+        self.await_true(lambda: self.live_files()[:2] == [20, 40])
+
     def test_a_catalog_only_lake_expires_as_postgresql_does(self):
         self.crash_while_storage_is_away("--catalog-only")
         self.assertEqual(self.server.sql(self.EXPIRY), [])
@@ -419,6 +444,23 @@ class BranchTest(DoubtTest):
         self.must("retract", DOUBTFUL, "--ref=load", self.catalog)
         self.must("merge", "load", self.catalog)
         self.must("verify", "--files", self.catalog)
+
+    def test_nor_one_whose_files_have_not_been_seen(self):
+        self.start_branch(retracts=True)
+        self.database = "lake"
+        self.commit(Change("", "SELECT 1")).close()  # so that an update has work to do
+        self.database = "lake@load"
+        connection = self.commit(OVERWRITE)
+        (self.folder / "data").rename(self.folder / "away")
+        (self.folder / f"away/main/t/{self.file(DOUBTFUL).name}").unlink()
+        self.cut(connection)
+        for command in ["merge"], ["branch", "update"]:
+            self.assertIn("storage is out of reach", varve(*command, "load", self.catalog).stderr)
+        self.server.kill()
+        self.assertIn("storage is out of reach", varve("merge", "load", self.catalog).stderr)
+        (self.folder / "away").rename(self.folder / "data")
+        self.server = self.serve(self.catalog, retracts=True)
+        self.await_true(lambda: self.live_files() == [20])
 
     def test_a_merge_is_never_abandoned(self):
         self.start_branch()

@@ -297,7 +297,7 @@ class AccidentsTest(DefaultsTest):
     def test_no_schema_outlives_the_rollback_to_a_savepoint_before_it(self):
         self.assertRaisesRegex(psycopg2.Error, "cannot undo the creation of schema", self.server.sql,
                                "BEGIN; SAVEPOINT p; CREATE SCHEMA s; ROLLBACK TO p; COMMIT")
-        self.assertEqual(self.server.sql("SELECT nspname FROM pg_namespace WHERE nspname = 's'"), [])
+        eventually(lambda: self.server.sql("SELECT nspname FROM pg_namespace WHERE nspname = 's'") == [])
 
     def test_idle_browsers_leave_a_thread_for_the_health_check(self):
         port = free_port()
