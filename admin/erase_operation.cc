@@ -36,6 +36,7 @@
 #include "maintenance/job_folder.h"
 #include "maintenance/narrowed_bounds.h"
 #include "maintenance/table_residue.h"
+#include "refs/branch_doubts.h"
 
 namespace varve::admin {
 namespace {
@@ -106,6 +107,7 @@ class Erasure {
   }
 
   absl::StatusOr<Report> Run() && {
+    VARVE_RETURN_IF_ERROR(CheckNeedsNoRepair(catalog_, "erase"));
     VARVE_ASSIGN_OR_RETURN(const MaintenanceJournal::Run round, BeginRound(&catalog_, request_));
     for (const auto step :
          {&Erasure::WriteRecord, &Erasure::Expire, &Erasure::Rewrite, &Erasure::ExciseRows,

@@ -56,7 +56,7 @@ absl::StatusOr<Report> RunCreateRef(const Call& call, const Context& context, Ca
   const Catalog& origin = source ? *source : *main;
   VARVE_ASSIGN_OR_RETURN(request.snapshot, ChosenSnapshot(call, origin));
   VARVE_RETURN_IF_ERROR(
-      CheckRefMayStartAt(origin, request.snapshot.value_or(origin.LatestState()->last_snapshot)));
+      CheckNeedsNoRepair(origin, "create a branch or tag", request.snapshot.value_or(kNoEnd)));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const Ref> ref, CreateRef(main, request));
   const std::string_view lake = DatabaseName::Split(context.database).lake;
   return Report{.rows = {RefRow(*ref)},

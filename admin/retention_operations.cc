@@ -13,6 +13,7 @@
 #include "catalog/upkeep/flush.h"
 #include "catalog/upkeep/gc.h"
 #include "maintenance/policy.h"
+#include "refs/branch_doubts.h"
 #include "store/row_store.h"
 #include "tiers/columnar_set.h"
 
@@ -129,6 +130,7 @@ absl::StatusOr<Report> RunGcPlan(const Call& call, const Context& context, Catal
 
 absl::StatusOr<Report> RunGcApply(const Call& call, const Context& /*context*/, Catalog* catalog) {
   VARVE_ASSIGN_OR_RETURN(const GcRequest request, GcRequestOf(call, *catalog));
+  VARVE_RETURN_IF_ERROR(CheckNeedsNoRepair(*catalog, "give up history"));
   VARVE_ASSIGN_OR_RETURN(const GcPlan plan, ApplyGc(catalog, request));
   return Report{
       .preface = Remarks(plan, /*applied=*/true),
@@ -201,6 +203,7 @@ absl::StatusOr<Report> RunExcisePlan(const Call& /*call*/, const Context& contex
 
 absl::StatusOr<Report> RunExciseApply(const Call& call, const Context& context, Catalog* catalog) {
   VARVE_ASSIGN_OR_RETURN(const ExciseOptions options, ExciseOptionsOf(call, context, *catalog));
+  VARVE_RETURN_IF_ERROR(CheckNeedsNoRepair(*catalog, "excise rows"));
   VARVE_ASSIGN_OR_RETURN(const ExciseResult result, Excise(catalog, options));
   if (call.Boolean("now") && !catalog->LatestState()->columnar->manifest().files().empty()) {
     StopFlag stop(context);
@@ -230,6 +233,7 @@ absl::StatusOr<Report> RunExpire(const Call& call, const Context& context, Catal
                       Counted(plan.reclaimable.files, "file"), " scheduled for deletion")}};
   }
   VARVE_ASSIGN_OR_RETURN(const ExciseOptions options, ExciseOptionsOf(call, context, *catalog));
+  VARVE_RETURN_IF_ERROR(CheckNeedsNoRepair(*catalog, "expire snapshots"));
   VARVE_ASSIGN_OR_RETURN(const ExciseResult result, Expire(catalog, snapshots, options));
   return ExcisionReport(result);
 }

@@ -18,6 +18,7 @@
 #include "maintenance/fold_runner.h"
 #include "maintenance/narrowed_bounds.h"
 #include "maintenance/round_events.h"
+#include "refs/branch_doubts.h"
 
 namespace varve {
 namespace {
@@ -68,6 +69,7 @@ class MaintenanceRound {
   absl::StatusOr<RetentionPolicy> ReadPolicy() const {
     const ReadView view = catalog_.Current();
     VARVE_RETURN_IF_ERROR(CheckMayDestroy(view));
+    VARVE_RETURN_IF_ERROR(CheckNeedsNoRepair(catalog_, "expire snapshots or delete files"));
     return RetentionPolicy::Read(view, request_.retention, request_.obeys_options, request_.now);
   }
 

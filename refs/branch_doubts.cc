@@ -44,33 +44,33 @@ absl::StatusOr<std::optional<AbandonedCommit>> NewestAbandoned(
   return found;
 }
 
-// The branch's snapshots that are still in doubt after a wait. nullopt: nobody tracks them.
-std::optional<std::set<SnapshotId>> AwaitDoubts(const Catalog& main, const Ref& ref) {
-  for (const std::shared_ptr<Catalog>& branch : RefsThatAreOpen(main)) {
-    if (branch->LatestState()->ref->fork != ref.fork) continue;
-    const auto& doubts = branch->listener<CommitsInDoubt>();
-    for (absl::Duration waited;; waited += kDoubtPollInterval) {
-      std::optional<DoubtRecord> record = doubts.Record(*branch);
-      if (!record.has_value()) return std::nullopt;
-      if (record->in_doubt.empty() || waited >= kWaitForDoubts || !doubts.Abandoned().empty()) {
-        return std::move(record->in_doubt);
-      }
-      absl::SleepFor(kDoubtPollInterval);
+// The snapshots that are still in doubt after a wait. nullopt: nobody tracks them.
+std::optional<std::set<SnapshotId>> AwaitDoubts(const Catalog& branch) {
+  const auto& doubts = branch.listener<CommitsInDoubt>();
+  for (absl::Duration waited;; waited += kDoubtPollInterval) {
+    std::optional<DoubtRecord> record = doubts.Record(branch);
+    if (!record.has_value()) return std::nullopt;
+    if (record->in_doubt.empty() || waited >= kWaitForDoubts || !doubts.Abandoned().empty()) {
+      return std::move(record->in_doubt);
     }
+    absl::SleepFor(kDoubtPollInterval);
   }
-  return std::nullopt;
 }
 
-// Whether a failed look at the branch's files is an outage. A catalog-only lake never sees them.
-absl::StatusOr<bool> IsStorageAway(const Catalog& main, const Ref& ref) {
-  for (const std::shared_ptr<Catalog>& branch : RefsThatAreOpen(main)) {
-    if (branch->LatestState()->ref->fork == ref.fork &&
-        branch->listener<CommitsInDoubt>().AwaitUpTo(kNoEnd).has_value()) {
-      return true;
-    }
-  }
-  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership, ReadOwnershipIfSeen(main, main.Current()));
+// Whether a failed look at files is an outage. A catalog-only lake never sees them.
+absl::StatusOr<bool> IsStorageAway(const Catalog& catalog) {
+  if (catalog.listener<CommitsInDoubt>().AwaitUpTo(kNoEnd).has_value()) return true;
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership,
+                         ReadOwnershipIfSeen(catalog, catalog.Current()));
   return ownership.kind == FileOwnership::Kind::kUnknown;
+}
+
+// Null: it is not open.
+std::shared_ptr<Catalog> FindOpenBranch(const Catalog& main, const Ref& ref) {
+  for (std::shared_ptr<Catalog>& branch : RefsThatAreOpen(main)) {
+    if (branch->LatestState()->ref->fork == ref.fork) return std::move(branch);
+  }
+  return nullptr;
 }
 
 absl::Status RefuseUnchecked(std::string_view doing, const absl::Status& cause) {
@@ -97,12 +97,13 @@ absl::StatusOr<bool> HasAbandonedCommit(const CatalogState& main, const Ref& ref
 }
 
 absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch) {
-  const std::optional<std::set<SnapshotId>> in_doubt = AwaitDoubts(main, branch);
+  const std::shared_ptr<Catalog> open = FindOpenBranch(main, branch);
+  const auto in_doubt = open == nullptr ? std::nullopt : AwaitDoubts(*open);
   FileProbe files;
   const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
   const auto checked = NewestAbandoned(*main.Written().state(), branch, in_doubt, exists);
   if (!checked.ok()) {
-    VARVE_ASSIGN_OR_RETURN(const bool is_away, IsStorageAway(main, branch));
+    VARVE_ASSIGN_OR_RETURN(const bool is_away, IsStorageAway(open == nullptr ? main : *open));
     return is_away ? RefuseUnchecked(StrCat("merge or update ", branch.Label()), checked.status())
                    : absl::OkStatus();
   }
@@ -114,26 +115,36 @@ absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch) {
                                               found->snapshot, " --ref=", branch.name, "' first"));
 }
 
-absl::Status CheckRefMayStartAt(const Catalog& source, SnapshotId snapshot) {
-  const std::optional<SnapshotId> abandoned = source.listener<CommitsInDoubt>().AwaitUpTo(snapshot);
-  if (!abandoned.has_value()) return absl::OkStatus();
-  // The files may be back since the last check, or their table restored.
+absl::Status CheckNeedsNoRepair(const Catalog& catalog, std::string_view doing, SnapshotId last) {
+  assert(!doing.empty());
+  if (!CheckHasLake(*catalog.LatestState()).ok()) return absl::OkStatus();
+  auto& doubts = catalog.listener<CommitsInDoubt>();
+  doubts.AwaitUpTo(last);
+  // A process that does not serve the catalog goes by what its last server has recorded.
+  std::optional<DoubtRecord> record = doubts.Record(catalog);
+  if (!record.has_value()) record = ReadDoubtRecord(catalog);
+  VARVE_ASSIGN_OR_RETURN(std::set<SnapshotId> suspects, FindUnansweredSnapshots(catalog, *record));
+  suspects.erase(suspects.upper_bound(last), suspects.end());
   FileProbe files;
   const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
-  std::optional<SnapshotId> newest;
+  std::optional<SnapshotId> abandoned;
   const auto note = [&](const AbandonedCommit& commit) {
-    newest = newest.value_or(commit.snapshot);
+    if (commit.is_current) abandoned = commit.snapshot;
     return absl::OkStatus();
   };
-  const absl::Status checked = FindAbandonedCommits(
-      source.Current(), {.first = *abandoned, .last = snapshot, .exists = exists}, note);
-  if (!checked.ok()) return RefuseUnchecked("create a branch or tag", checked);
-  if (!newest.has_value()) return absl::OkStatus();
-  const std::shared_ptr<const Ref> ref = source.LatestState()->ref;
+  for (auto snapshot = suspects.rbegin(); snapshot != suspects.rend() && !abandoned; ++snapshot) {
+    const absl::Status checked = FindAbandonedCommits(
+        catalog.Current(), {.first = *snapshot, .last = *snapshot, .exists = exists}, note);
+    if (checked.ok()) continue;
+    VARVE_ASSIGN_OR_RETURN(const bool is_away, IsStorageAway(catalog));
+    return is_away ? RefuseUnchecked(doing, checked) : absl::OkStatus();
+  }
+  if (!abandoned.has_value()) return absl::OkStatus();
+  const std::shared_ptr<const Ref> ref = catalog.LatestState()->ref;
   return absl::FailedPreconditionError(
-      StrCat("the files of snapshot ", *newest,
-             " are gone, and a branch or tag would prevent the repair; run 'varve retract ",
-             *newest, ref == nullptr ? "" : StrCat(" --ref=", ref->name), "' first"));
+      StrCat("cannot ", doing, ": the files of snapshot ", *abandoned,
+             " are gone, and that would prevent the repair; run 'varve retract ", *abandoned,
+             ref == nullptr ? "" : StrCat(" --ref=", ref->name), "' first"));
 }
 
 HealthCheck HealthOn(const Catalog& catalog, const Abandonment& abandonment) {

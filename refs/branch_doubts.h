@@ -7,6 +7,7 @@
 #pragma once
 
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -28,10 +29,12 @@ absl::StatusOr<bool> HasAbandonedCommit(const CatalogState& main, const Ref& ref
 // FailedPrecondition: a commit of the branch is abandoned, or may be while the storage is away.
 absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch);
 
-// For a new ref, which would prevent a retraction. Waits for the commits in doubt of main or a
-// branch. FailedPrecondition: one up to `snapshot` is abandoned, or may be while the storage is
+// For whatever would prevent a repair: a new ref, or the removal of history. `doing` names it, as
+// in "expire snapshots". Waits for the commits in doubt of main or a branch, and also works while
+// no server runs. FailedPrecondition: one up to `last` is abandoned, or may be while the storage is
 // away.
-absl::Status CheckRefMayStartAt(const Catalog& source, SnapshotId snapshot);
+absl::Status CheckNeedsNoRepair(const Catalog& catalog, std::string_view doing,
+                                SnapshotId last = kNoEnd);
 
 // As HealthOf; on a branch, the texts name it.
 HealthCheck HealthOn(const Catalog& catalog, const Abandonment& abandonment);

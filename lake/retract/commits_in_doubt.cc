@@ -140,17 +140,14 @@ void CommitsInDoubt::NoteRole(const Catalog& catalog) {
 absl::Status CommitsInDoubt::Inherit(const Catalog& catalog) {
   const ReadView view = catalog.Current();
   if (!CheckHasLake(*view.state()).ok()) return absl::OkStatus();
-  DoubtRecord record = ReadDoubtRecord(catalog);
-  VARVE_ASSIGN_OR_RETURN(const DoubtRecord replicated, ReadReplicatedDoubtRecord(catalog));
-  // Of the commits that this server has not seen as the writer, its predecessor knows more.
-  record.in_doubt.insert(replicated.in_doubt.upper_bound(record.settled_up_to),
-                         replicated.in_doubt.end());
-  VARVE_ASSIGN_OR_RETURN(const std::set<SnapshotId> suspects, SuspectSnapshots(view, record));
+  const DoubtRecord record = ReadDoubtRecord(catalog);
+  VARVE_ASSIGN_OR_RETURN(const auto unanswered, FindUnansweredSnapshots(catalog, record));
+  VARVE_ASSIGN_OR_RETURN(std::set<SnapshotId> suspects, SuspectSnapshots(view, record));
+  suspects.insert(unanswered.begin(), unanswered.end());
   for (const SnapshotId snapshot : suspects) {
     if (record.IsSettled(snapshot)) continue;
     Entry entry{.snapshot = snapshot,
-                .may_be_unanswered =
-                    !replicated.IsSettled(snapshot) && MayBeUnanswered(view, record, snapshot),
+                .may_be_unanswered = unanswered.contains(snapshot),
                 .retention = RetainBefore(catalog, snapshot)};
     entry.held_until = IsRecentSnapshot(view, snapshot) ? entry.added + kDoubtHold : entry.added;
     entry.Doubt();

@@ -146,4 +146,21 @@ absl::StatusOr<std::set<SnapshotId>> SuspectSnapshots(const ReadView& view,
   return snapshots;
 }
 
+absl::StatusOr<std::set<SnapshotId>> FindUnansweredSnapshots(const Catalog& catalog,
+                                                             DoubtRecord record) {
+  const ReadView view = catalog.Current();
+  if (record.in_doubt.empty() && record.settled_up_to >= view.last_snapshot()) {
+    return std::set<SnapshotId>();
+  }
+  VARVE_ASSIGN_OR_RETURN(const DoubtRecord replicated, ReadReplicatedDoubtRecord(catalog));
+  // Of the commits that this server has not seen as the writer, its predecessor knows more.
+  record.in_doubt.insert(replicated.in_doubt.upper_bound(record.settled_up_to),
+                         replicated.in_doubt.end());
+  VARVE_ASSIGN_OR_RETURN(std::set<SnapshotId> snapshots, SuspectSnapshots(view, record));
+  std::erase_if(snapshots, [&](SnapshotId snapshot) {
+    return replicated.IsSettled(snapshot) || !MayBeUnanswered(view, record, snapshot);
+  });
+  return snapshots;
+}
+
 }  // namespace varve

@@ -56,4 +56,8 @@ absl::StatusOr<std::set<SnapshotId>> SuspectSnapshots(const ReadView& view,
 // Missing files alone are none, because they may have been lost in any other way.
 bool MayBeUnanswered(const ReadView& view, const DoubtRecord& record, SnapshotId snapshot);
 
+// The suspects that may be unanswered, by `record` and by the replicated record together.
+absl::StatusOr<std::set<SnapshotId>> FindUnansweredSnapshots(const Catalog& catalog,
+                                                             DoubtRecord record);
+
 }  // namespace varve

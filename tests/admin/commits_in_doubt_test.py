@@ -104,6 +104,13 @@ class DoubtTest(LakeTest):
         return [file for file, in self.server.sql(
             "SELECT data_file_id FROM ducklake_data_file WHERE end_snapshot IS NULL ORDER BY 1", lake=self.database)]
 
+    def assert_commands_are_refused(self, reason):
+        """Each of them would prevent the repair of the commit in doubt."""
+        for command in ("gc apply --keep-last=1", "gc apply --changes-retention=0", "excise apply", "expire 2",
+                        "erase unique_visitors --expire", "tag create new", "branch create new"):
+            with self.subTest(command):
+                self.assertRegex(varve(*command.split(), self.catalog).stderr, reason)
+
     def assert_dependent_is_refused(self):
         with self.assertRaisesRegex(psycopg2.Error, f"^nothing was committed.*'varve retract {DOUBTFUL}'") as caught:
             self.commit(DEPENDENT)
@@ -241,11 +248,10 @@ class LostAnswerTest(DoubtTest):
         self.start()
         self.abandon(OVERWRITE)
         self.await_true(self.advice)
-        self.must("gc", "apply", "--keep-last=1", self.catalog)
-        time.sleep(2)  # the server checks the commit again, now below the horizon
-        self.must("excise", "apply", self.catalog)
+        self.assert_commands_are_refused(f"run 'varve retract {DOUBTFUL}' first")
         self.must("retract", DOUBTFUL, self.catalog)
         self.assertEqual(self.live_files(), [20])
+        self.must("gc", "apply", "--keep-last=1", self.catalog)
 
     def test_a_flush_is_in_doubt_if_its_follow_up_breaks(self):
         self.start()
@@ -307,11 +313,19 @@ class HistoryTest(DoubtTest):
                          [(self.file(2).name,)])
         self.await_true(lambda: not self.advice())
 
-    def test_no_ref_starts_over_a_commit_whose_files_have_not_been_seen(self):
+    def test_no_command_passes_a_commit_whose_files_have_not_been_seen(self):
         self.crash_while_storage_is_away()
-        for kind in "branch", "tag":
-            self.assertIn("storage is out of reach", varve(kind, "create", "new", self.catalog).stderr)
+        self.assert_commands_are_refused("storage is out of reach|does not see the lake's files")
         self.must("tag", "create", "earlier", "--at=1", self.catalog)
+
+    def test_nor_an_abandoned_one_while_no_server_runs(self):
+        self.start(retracts=True)
+        self.commit(OVERWRITE)
+        self.server.kill()
+        self.file(DOUBTFUL).unlink()
+        self.assert_commands_are_refused(f"run 'varve retract {DOUBTFUL}' first")
+        self.server = self.serve(self.catalog, retracts=True)
+        self.await_true(lambda: self.live_files() == [20])
 
     def test_a_successor_inherits_the_doubt_beyond_the_last_256(self):
         store = f"--store=file:{self.folder}/store"
