@@ -13,6 +13,7 @@
 #include "catalog/upkeep/compaction.h"
 #include "catalog/upkeep/flush.h"
 #include "lake/migrate/migration.h"
+#include "refs/branch_doubts.h"
 #include "store/store_health.h"
 #include "tiers/columnar_set.h"
 
@@ -46,7 +47,10 @@ std::vector<std::string> TimedRow(std::initializer_list<uint64_t> numbers, absl:
 absl::StatusOr<Report> RunFlush(const Call& call, const Context& context, Catalog* catalog) {
   StopFlag stop(context);
   FlushOptions options = stop.Attach("flushing", FlushOptions());
-  options.changes_retention = call.Number("keep_changes").value_or(options.changes_retention);
+  if (const auto kept = call.Number("keep_changes")) {
+    VARVE_RETURN_IF_ERROR(CheckNeedsNoRepair(*catalog, "shorten the change feed"));
+    options.changes_retention = *kept;
+  }
   const absl::Time begin = absl::Now();
   VARVE_ASSIGN_OR_RETURN(const FlushSummary summary, FlushMemory(*catalog, options));
   return Report{.rows = {TimedRow({summary.flushed_csn, summary.rows, summary.bytes}, begin)}};

@@ -12,7 +12,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/ref_state.h"
-#include "lake/files/ownership.h"
+#include "lake/files/storage_access.h"
 #include "lake/retract/commits_in_doubt.h"
 #include "objects/file_probe.h"
 #include "refs/open_refs.h"
@@ -57,14 +57,6 @@ std::optional<std::set<SnapshotId>> AwaitDoubts(const Catalog& branch) {
   }
 }
 
-// Whether a failed look at files is an outage. A catalog-only lake never sees them.
-absl::StatusOr<bool> IsStorageAway(const Catalog& catalog) {
-  if (catalog.listener<CommitsInDoubt>().AwaitUpTo(kNoEnd).has_value()) return true;
-  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership,
-                         ReadOwnershipIfSeen(catalog, catalog.Current()));
-  return ownership.kind == FileOwnership::Kind::kUnknown;
-}
-
 // Null: it is not open.
 std::shared_ptr<Catalog> FindOpenBranch(const Catalog& main, const Ref& ref) {
   for (std::shared_ptr<Catalog>& branch : RefsThatAreOpen(main)) {
@@ -73,8 +65,12 @@ std::shared_ptr<Catalog> FindOpenBranch(const Catalog& main, const Ref& ref) {
   return nullptr;
 }
 
-absl::Status RefuseUnchecked(std::string_view doing, const absl::Status& cause) {
+// For a failed look at files. A lake that does not use its storage never sees them.
+absl::Status RefuseIfOutage(const Catalog& catalog, std::string_view doing,
+                            const absl::Status& cause) {
   assert(!cause.ok());
+  VARVE_ASSIGN_OR_RETURN(const bool is_outage, UsesStorage(catalog));
+  if (!is_outage) return absl::OkStatus();
   return absl::FailedPreconditionError(
       StrCat("cannot ", doing,
              " while the lake's storage is out of reach, because a client may have lost the answer "
@@ -103,9 +99,7 @@ absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch) {
   const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
   const auto checked = NewestAbandoned(*main.Written().state(), branch, in_doubt, exists);
   if (!checked.ok()) {
-    VARVE_ASSIGN_OR_RETURN(const bool is_away, IsStorageAway(open == nullptr ? main : *open));
-    return is_away ? RefuseUnchecked(StrCat("merge or update ", branch.Label()), checked.status())
-                   : absl::OkStatus();
+    return RefuseIfOutage(main, StrCat("merge or update ", branch.Label()), checked.status());
   }
   const std::optional<AbandonedCommit>& found = *checked;
   if (!found.has_value()) return absl::OkStatus();
@@ -135,9 +129,7 @@ absl::Status CheckNeedsNoRepair(const Catalog& catalog, std::string_view doing, 
   for (auto snapshot = suspects.rbegin(); snapshot != suspects.rend() && !abandoned; ++snapshot) {
     const absl::Status checked = FindAbandonedCommits(
         catalog.Current(), {.first = *snapshot, .last = *snapshot, .exists = exists}, note);
-    if (checked.ok()) continue;
-    VARVE_ASSIGN_OR_RETURN(const bool is_away, IsStorageAway(catalog));
-    return is_away ? RefuseUnchecked(doing, checked) : absl::OkStatus();
+    if (!checked.ok()) return RefuseIfOutage(catalog, doing, checked);
   }
   if (!abandoned.has_value()) return absl::OkStatus();
   const std::shared_ptr<const Ref> ref = catalog.LatestState()->ref;

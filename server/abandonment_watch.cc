@@ -13,6 +13,7 @@
 #include "catalog/catalog_state.h"
 #include "catalog/commit_log.h"
 #include "catalog/lasting_listener.h"
+#include "lake/files/storage_access.h"
 #include "lake/inspect/abandoned_count.h"
 #include "lake/retract/abandonment_report.h"
 #include "lake/retract/retraction.h"
@@ -121,10 +122,9 @@ absl::Duration TimeToNextDoubt(const Catalog& main) {
                    sweeps ? watched.next_sweep - SteadyNow() : absl::InfiniteDuration()});
 }
 
-void AbandonmentWatch::Watch(Catalog* main, bool uses_storage, bool retracts,
+void AbandonmentWatch::Watch(Catalog* main, bool retracts,
                              const std::function<bool()>& is_cancelled) {
-  uses_storage_ = uses_storage;
-  retracts_ = retracts && uses_storage;
+  retracts_ = retracts;
   is_cancelled_ = is_cancelled;
   absl::Status status = RunDueChecks(main);
   status.Update(WatchBranches(main));
@@ -199,7 +199,7 @@ absl::Status AbandonmentWatch::Check(Catalog* catalog, const CommitsInDoubt::Che
       CheckAbandonment(catalog, check.snapshot, Probe(), check.may_be_unanswered);
   if (is_cancelled_()) return absl::OkStatus();  // it stays in doubt for the next start
   if (!checked.ok()) {
-    doubts.NoteCheckFailed(check, /*may_recover=*/uses_storage_);
+    doubts.NoteCheckFailed(check, /*may_recover=*/UsesStorage(*catalog).value_or(true));
     return checked.status();
   }
   std::optional<Abandonment> found = *checked;

@@ -21,10 +21,8 @@ namespace varve {
 class AbandonmentWatch {
  public:
   // Makes the checks that are due, on main and its branches. Logs what keeps it from that, because
-  // the server of a catalog-only lake need not see the files. It retracts only if it
-  // `uses_storage`.
-  void Watch(Catalog* main, bool uses_storage, bool retracts,
-             const std::function<bool()>& is_cancelled);
+  // a server need not see the files.
+  void Watch(Catalog* main, bool retracts, const std::function<bool()>& is_cancelled);
 
  private:
   absl::Status RunDueChecks(Catalog* catalog);
@@ -36,7 +34,6 @@ class AbandonmentWatch {
 
   FileProbe files_;
   // These are of the call of Watch.
-  bool uses_storage_ = false;
   bool retracts_ = false;
   std::function<bool()> is_cancelled_;
 };

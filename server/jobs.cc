@@ -22,6 +22,7 @@
 #include "catalog/upkeep/prune_replacements.h"
 #include "catalog/upkeep/recovery_period.h"
 #include "lake/files/ownership.h"
+#include "lake/files/storage_access.h"
 #include "lake/lost_ids.h"
 #include "maintenance/client/nan_flags.h"
 #include "maintenance/fold_runner.h"
@@ -220,6 +221,7 @@ absl::Status WatchOwnership(const JobRun& run) {
                          may_commit ? SaveLineage(catalog) : ReadLineage(*catalog));
   // The check below reports a failure.
   if (run.uses_storage && may_commit) ClaimDataPath(catalog).IgnoreError();
+  if (!run.uses_storage && may_commit) VARVE_RETURN_IF_ERROR(SetUsesStorage(catalog, false));
   std::optional<HealthCheck> found;
   if (run.uses_storage || lineage.awaits_adoption() || lineage.recorded_csn() > 0) {
     VARVE_ASSIGN_OR_RETURN(found, admin::CheckOwnership(*catalog, run.uses_storage));
@@ -386,7 +388,7 @@ std::vector<Job> ServerJobs(const JobOptions& options, AbandonmentWatch* abandon
         .runs_on_followers = true,
         .run =
             [abandonments, retracts = options.retracts_abandoned](const JobRun& run) {
-              abandonments->Watch(run.catalog, run.uses_storage, retracts, run.is_cancelled);
+              abandonments->Watch(run.catalog, retracts && run.uses_storage, run.is_cancelled);
               return absl::OkStatus();
             }}},
   };

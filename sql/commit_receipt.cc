@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "lake/retract/commits_in_doubt.h"
+#include "lake/retract/pending_commit.h"
 #include "sql/session_state.h"
 #include "sql/values/sql_error.h"
 
@@ -73,7 +74,9 @@ class DoubtWait : public Wait {
 
   absl::Status CheckKeepsHistory() const {
     const RowTransaction& rows = lake_->rows;
-    if (rows.last_snapshot() != rows.base().last_snapshot()) return absl::OkStatus();
+    if (rows.last_snapshot() != rows.base().last_snapshot() && !ExpiresSnapshots(rows)) {
+      return absl::OkStatus();
+    }
     const std::optional<SnapshotId> unrepaired = doubts().FindUnrepaired(ids_);
     if (!unrepaired.has_value()) return absl::OkStatus();
     return MakeError(

@@ -20,6 +20,7 @@
 #include "lake/commit_pipeline.h"
 #include "lake/files/file_gate.h"
 #include "lake/files/ownership.h"
+#include "lake/files/storage_access.h"
 #include "lake/guard/commit_guard.h"
 #include "lake/guard/conflict_rules.h"
 #include "lake/guard/hidden_column_law.h"
@@ -141,7 +142,15 @@ absl::Status Claim(PipelineRun& run) {
   if (run.pending.claims_data_path &&
       (changes.Find(kDataFile) != nullptr || changes.Find(kDeleteFile) != nullptr) &&
       CheckHasLake(*run.rows->base().state()).ok()) {
-    ClaimDataPathOnce(run.catalog);
+    const bool has_record = ClaimDataPathOnce(run.catalog);
+    VARVE_ASSIGN_OR_RETURN(const bool is_marked, UsesStorage(run.catalog));
+    // The answer to this very commit may be lost.
+    if (has_record && !is_marked && run.catalog.main() == nullptr) {
+      run.rows->AddCommitStep([](Commit& commit) {
+        MarkUsesStorage(&commit);
+        return absl::OkStatus();
+      });
+    }
   }
   return absl::OkStatus();
 }

@@ -193,6 +193,10 @@ absl::Status AmendLineage(Catalog* main, const proto::Lineage& read,
     if (latest.id() != read.id()) return absl::OkStatus();
     change(&latest);
     PutLineage(latest, &commit);
+    if (latest.recorded_data_path() != read.recorded_data_path() &&
+        !latest.recorded_data_path().empty()) {
+      MarkUsesStorage(&commit);
+    }
     return absl::OkStatus();
   };
   return main->Commit({.prepare = amend, .leads_group = true});
@@ -207,6 +211,7 @@ absl::StatusOr<FoundRecords> ReadRecordsOfDataPath(const ReadView& view,
 struct FirstClaim : CommitListener {
   Mutex mutex;
   std::optional<Csn> csn ABSL_GUARDED_BY(mutex);  // of the state that had the data path
+  bool has_record ABSL_GUARDED_BY(mutex) = false;
 };
 
 struct ProgressSeen : LastingListener {
@@ -299,15 +304,20 @@ absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadVi
   return reached.ok() ? ownership : OutOfReach(reached);
 }
 
-void ClaimDataPathOnce(const Catalog& catalog) {
+bool ClaimDataPathOnce(const Catalog& catalog) {
   const Catalog& main = MainOf(catalog);
   FirstClaim& claim = main.listener<FirstClaim>();
   const MutexLock lock(&claim.mutex);
-  if (claim.csn.has_value() && !main.listener<Relocations>().HasMovedSince(*claim.csn)) return;
+  if (claim.csn.has_value() && !main.listener<Relocations>().HasMovedSince(*claim.csn)) {
+    return claim.has_record;
+  }
   const ReadView view = LatestView(main);
   claim.csn = view.csn();
   const absl::StatusOr<proto::Lineage> lineage = ReadLineage(main);
-  if (lineage.ok()) WriteRecordIfUnclaimed(main, view, *lineage).status().IgnoreError();
+  claim.has_record =
+      lineage.ok() &&
+      WriteRecordIfUnclaimed(main, view, *lineage).value_or(FoundRecords()).own.has_value();
+  return claim.has_record;
 }
 
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
@@ -319,6 +329,7 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
     VARVE_RETURN_IF_ERROR(AmendLineage(
         main, lineage, [&](proto::Lineage* latest) { latest->set_recorded_data_path(data_path); }));
   }
+  if (found.own.has_value()) VARVE_RETURN_IF_ERROR(SetUsesStorage(main, true));
   return DecideOwnership(*main, view, lineage, found);
 }
 

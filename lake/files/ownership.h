@@ -66,8 +66,9 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
 
 // Writes that record, or notes a catalog that may not among the copies, the first time that it is
 // called on an open catalog or after a relocation, and commits nothing. So a lake is known in its
-// data path before its first file. A failure is left to ClaimDataPath.
-void ClaimDataPathOnce(const Catalog& catalog);
+// data path before its first file. A failure is left to ClaimDataPath. Returns whether the record
+// was there afterwards.
+bool ClaimDataPathOnce(const Catalog& catalog);
 
 // Renews the owner's progress record (progress_record.h), if there have been commits.
 // Requires: the catalog takes commits; one call at a time.

@@ -3,12 +3,15 @@
 #include <cassert>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <system_error>
 
 #include "base/file_url.h"
 #include "base/status.h"
 #include "base/strings.h"
 #include "base/uuid.h"
+#include "catalog/catalog_state.h"
+#include "catalog/commit_queue.h"
 #include "lake/files/lake_storage.h"
 #include "lake/files/owner_record.h"
 #include "lake/files/ownership.h"
@@ -17,6 +20,9 @@
 
 namespace varve {
 namespace {
+
+// Key of the `default` family.
+constexpr std::string_view kUsesStorageKey = "uses_storage";
 
 absl::Status ProbeDataPath(const std::string& data_path, MissingFolder missing) {
   if (!IsAbsolutePath(WithoutFileScheme(data_path))) {
@@ -43,6 +49,30 @@ absl::Status RefuseWithoutStorage(std::string_view doing) {
       StrCat("cannot ", doing,
              ": that needs the lake's files, and the lake is catalog-only here. Run it on a server "
              "without --catalog-only, or with the command varve while no server runs"));
+}
+
+absl::StatusOr<bool> UsesStorage(const Catalog& catalog) {
+  VARVE_ASSIGN_OR_RETURN(const auto mark,
+                         MainOf(catalog).LatestState()->GetDefault(kUsesStorageKey));
+  return mark.has_value();
+}
+
+absl::Status SetUsesStorage(Catalog* main, bool uses_storage) {
+  assert(main->main() == nullptr);
+  VARVE_ASSIGN_OR_RETURN(const bool is_marked, UsesStorage(*main));
+  if (is_marked == uses_storage) return absl::OkStatus();
+  return main->Commit({.prepare = [uses_storage](Commit& commit) {
+    if (uses_storage) {
+      MarkUsesStorage(&commit);
+    } else {
+      commit.PutDefault(std::string(kUsesStorageKey), std::nullopt);
+    }
+    return absl::OkStatus();
+  }});
+}
+
+void MarkUsesStorage(Commit* commit) {
+  commit->PutDefault(std::string(kUsesStorageKey), "1");
 }
 
 absl::Status PrepareNewDataPath(const std::string& data_path, MissingFolder missing) {

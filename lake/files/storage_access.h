@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "catalog/catalog.h"
+#include "catalog/commit.h"
 #include "catalog/read_view.h"
 #include "objects/data_folder.h"
 
@@ -24,6 +25,15 @@ inline constexpr std::string_view kStorageRemedies =
 // Returns the refusal of an action that needs a lake's files, for a lake that is catalog-only or a
 // program that has no worker. `doing` names the action, as in "erase".
 absl::Status RefuseWithoutStorage(std::string_view doing);
+
+// Whether a server has found the lake's owner record, and none has served it as catalog-only since.
+// If its files cannot be seen, that is then an outage. Unlike the lineage, this mark stays in
+// copies, and through an adoption or a relocation.
+absl::StatusOr<bool> UsesStorage(const Catalog& catalog);
+// Commits a change of that mark, if it is one.
+absl::Status SetUsesStorage(Catalog* main, bool uses_storage);
+// Sets the mark in a commit of main.
+void MarkUsesStorage(Commit* commit);
 
 // A missing folder can be created only for a client that is known to share the server's disks.
 enum class MissingFolder : uint8_t { kCreate, kRefuse };

@@ -77,11 +77,7 @@ bool CommitsInDoubt::Entry::Holds(Clock::time_point now) const {
 }
 
 bool CommitsInDoubt::Entry::NeedsHistory() const {
-  return MayNeedRetraction() || (abandonment.has_value() && abandonment->is_current);
-}
-
-bool CommitsInDoubt::Entry::MayNeedRetraction() const {
-  if (abandonment.has_value()) return Refuses();
+  if (abandonment.has_value()) return Refuses() || abandonment->is_current;
   return stage != Stage::kFollowUp && may_be_unanswered && held_until.has_value();
 }
 
@@ -221,23 +217,27 @@ absl::StatusOr<std::vector<CommitsInDoubt::Id>> CommitsInDoubt::FindDependencies
     SnapshotId snapshot = 0;
     std::shared_ptr<const Dependents> dependents;
   };
+  std::vector<Id> ids;
   std::vector<Candidate> candidates;
   const bool only_appends = OnlyAppends(transaction);
   const bool edits_history = transaction.last_snapshot() == transaction.base().last_snapshot();
+  // A restore needs the snapshot before the commit, even if no other row would go with it.
+  const bool expires = ExpiresSnapshots(transaction);
   // This includes DuckDB's clean-up after a flush, which must never be refused.
-  if (only_appends && edits_history) return std::vector<Id>();
+  if (only_appends && edits_history && !expires) return ids;
   {
     const std::lock_guard lock(mutex_);
     const Clock::time_point now = Clock::now();
     for (const auto& [id, entry] : entries_) {
-      if ((entry.Holds(now) || entry.Refuses() || (edits_history && entry.NeedsHistory())) &&
-          (entry.may_define || !only_appends) &&
-          entry.snapshot <= transaction.base().last_snapshot()) {
+      if (entry.snapshot > transaction.base().last_snapshot()) continue;
+      if (expires && entry.NeedsHistory()) {
+        ids.push_back(id);
+      } else if ((entry.Holds(now) || entry.Refuses() || (edits_history && entry.NeedsHistory())) &&
+                 (entry.may_define || !only_appends)) {
         candidates.push_back({id, entry.snapshot, entry.dependents});
       }
     }
   }
-  std::vector<Id> ids;
   for (Candidate& candidate : candidates) {
     if (candidate.dependents == nullptr) {
       VARVE_ASSIGN_OR_RETURN(candidate.dependents,
@@ -282,7 +282,7 @@ std::optional<SnapshotId> CommitsInDoubt::Find(std::span<const Id> ids,
   return std::nullopt;
 }
 
-std::optional<SnapshotId> CommitsInDoubt::AwaitUpTo(SnapshotId last) {
+void CommitsInDoubt::AwaitUpTo(SnapshotId last) {
   std::vector<Id> ids;
   {
     const std::lock_guard lock(mutex_);
@@ -291,7 +291,6 @@ std::optional<SnapshotId> CommitsInDoubt::AwaitUpTo(SnapshotId last) {
     }
   }
   while (MustWaitFor(ids, nullptr)) std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  return Find(ids, &Entry::MayNeedRetraction);
 }
 
 absl::Status CommitsInDoubt::AwaitDeletes(const ReadView& view, int64_t table) {

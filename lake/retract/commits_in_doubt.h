@@ -80,9 +80,8 @@ class CommitsInDoubt : public LastingListener {
   // The snapshot of one that may yet need a repair, so that its history must not be erased.
   std::optional<SnapshotId> FindUnrepaired(std::span<const Id> ids) const;
 
-  // Waits until the commits up to a snapshot are settled. Returns the first that is abandoned and
-  // can be retracted, or whose files could not be looked for.
-  std::optional<SnapshotId> AwaitUpTo(SnapshotId last);
+  // Waits until the commits up to a snapshot are settled, or nobody waits for them any more.
+  void AwaitUpTo(SnapshotId last);
 
   // --- For sessions that read ---
 
@@ -145,7 +144,6 @@ class CommitsInDoubt : public LastingListener {
              !abandonment.has_value();
     }
     bool Refuses() const { return abandonment.has_value() && abandonment->obstacle.empty(); }
-    bool MayNeedRetraction() const;  // it refuses, or its files have not been seen
     bool NeedsHistory() const;
     void Doubt();
     void Release();

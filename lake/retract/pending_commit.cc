@@ -50,6 +50,11 @@ bool OnlyAppends(const RowTransaction& transaction) {
          });
 }
 
+bool ExpiresSnapshots(const RowTransaction& transaction) {
+  const RowChanges::OfRelation* const snapshots = transaction.row_changes().Find(kSnapshot);
+  return snapshots != nullptr && !snapshots->removed.empty();
+}
+
 absl::StatusOr<std::shared_ptr<const Dependents>> DependentsOf(const ReadView& view,
                                                                SnapshotId snapshot) {
   std::vector<RowEdit> edits;

@@ -21,6 +21,8 @@ bool ChangesDefinitions(const RowTransaction& transaction);
 // definitions. Reads no row.
 bool OnlyAppends(const RowTransaction& transaction);
 
+bool ExpiresSnapshots(const RowTransaction& transaction);
+
 // Nothing builds on a commit that the change feed no longer has.
 absl::StatusOr<std::shared_ptr<const Dependents>> DependentsOf(const ReadView& view,
                                                                SnapshotId snapshot);

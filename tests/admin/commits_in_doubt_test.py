@@ -3,6 +3,7 @@
 import os
 import resource
 import shlex
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -107,7 +108,8 @@ class DoubtTest(LakeTest):
     def assert_commands_are_refused(self, reason):
         """Each of them would prevent the repair of the commit in doubt."""
         for command in ("gc apply --keep-last=1", "gc apply --changes-retention=0", "excise apply", "expire 2",
-                        "erase unique_visitors --expire", "tag create new", "branch create new"):
+                        "erase unique_visitors --expire", "flush --keep-changes=0", "tag create new",
+                        "branch create new"):
             with self.subTest(command):
                 self.assertRegex(varve(*command.split(), self.catalog).stderr, reason)
 
@@ -318,7 +320,24 @@ class HistoryTest(DoubtTest):
         self.assert_commands_are_refused("storage is out of reach|does not see the lake's files")
         self.must("tag", "create", "earlier", "--at=1", self.catalog)
 
-    def test_nor_an_abandoned_one_while_no_server_runs(self):
+    def test_nor_in_a_copy_or_after_an_adoption(self):
+        self.start(retracts=True)
+        self.commit(OVERWRITE)
+        self.server.kill()
+        self.file(DOUBTFUL).unlink()
+        (self.folder / "data").rename(self.folder / "away")
+        shutil.copytree(self.path, self.folder / "copy")
+        self.must("adopt", "--allow-missing-files", self.catalog)
+        for catalog in self.catalog, f"--catalog={self.folder}/copy":
+            self.assertIn("storage is out of reach", varve("gc", "apply", "--keep-last=1", catalog).stderr)
+
+    def test_no_expiry_takes_the_snapshot_that_a_restore_needs(self):
+        self.crash_while_storage_is_away()
+        expiry = f"DELETE FROM ducklake_snapshot WHERE snapshot_id = {DOUBTFUL - 1}"
+        for statements in expiry, f"{INSERT.at(DOUBTFUL + 1)}; {expiry}":
+            self.assertEqual(self.server.sql(statements), "55000")
+
+    def test_no_command_passes_an_abandoned_commit_while_no_server_runs(self):
         self.start(retracts=True)
         self.commit(OVERWRITE)
         self.server.kill()
@@ -349,6 +368,12 @@ class HistoryTest(DoubtTest):
     def test_a_catalog_only_lake_expires_as_postgresql_does(self):
         self.crash_while_storage_is_away("--catalog-only")
         self.assertEqual(self.server.sql(self.EXPIRY), [])
+
+    def test_so_does_one_that_is_declared_so_later(self):
+        self.crash_while_storage_is_away()
+        self.server.kill()
+        self.server = self.serve(self.catalog, "--catalog-only")
+        self.await_true(lambda: self.server.sql(self.EXPIRY) == [])
 
 
 class NewWriterTest(DoubtTest):
