@@ -16,6 +16,7 @@
 #include "lake/heal/report_table.h"
 #include "lake/row_merger.h"
 #include "maintenance/file_contents.h"
+#include "refs/branch_doubts.h"
 
 namespace varve::admin {
 namespace {
@@ -116,6 +117,7 @@ absl::StatusOr<Report> RunUndo(const Call& call, const Context& context, Catalog
   if (call.Has("to_tag")) {
     VARVE_ASSIGN_OR_RETURN(request.tag, ViewOfTag(call.Text("to_tag"), context, *catalog));
   }
+  if (!request.dry_run) VARVE_RETURN_IF_ERROR(CheckNeedsNoRetraction(catalog, "restore"));
   const absl::StatusOr<UndoReport> undo = Undo(catalog, request);
   VARVE_ASSIGN_OR_RETURN(Report report, ReportOf(undo));
   report.warnings = undo->warnings;

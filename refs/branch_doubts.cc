@@ -14,6 +14,7 @@
 #include "catalog/ref_state.h"
 #include "lake/files/storage_access.h"
 #include "lake/retract/commits_in_doubt.h"
+#include "lake/retract/retraction.h"
 #include "objects/file_probe.h"
 #include "refs/open_refs.h"
 
@@ -78,6 +79,45 @@ absl::Status RefuseIfOutage(const Catalog& catalog, std::string_view doing,
              MessageOf(cause), "); try again when the storage is back, or see 'varve doctor'"));
 }
 
+// Returns the newest commit up to `last` that has left a table unreadable.
+absl::StatusOr<std::optional<SnapshotId>> FindCommitToRepair(const Catalog& catalog,
+                                                             std::string_view doing,
+                                                             SnapshotId last) {
+  assert(!doing.empty());
+  if (!CheckHasLake(*catalog.LatestState()).ok()) return std::nullopt;
+  auto& doubts = catalog.listener<CommitsInDoubt>();
+  doubts.AwaitUpTo(last);
+  // A process that does not serve the catalog goes by what its last server has recorded.
+  std::optional<DoubtRecord> record = doubts.Record(catalog);
+  if (!record.has_value()) record = ReadDoubtRecord(catalog);
+  VARVE_ASSIGN_OR_RETURN(std::set<SnapshotId> suspects, FindUnansweredSnapshots(catalog, *record));
+  suspects.erase(suspects.upper_bound(last), suspects.end());
+  FileProbe files;
+  const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
+  std::optional<SnapshotId> abandoned;
+  const auto note = [&](const AbandonedCommit& commit) {
+    if (commit.is_current) abandoned = commit.snapshot;
+    return absl::OkStatus();
+  };
+  for (auto snapshot = suspects.rbegin(); snapshot != suspects.rend() && !abandoned; ++snapshot) {
+    const absl::Status checked = FindAbandonedCommits(
+        catalog.Current(), {.first = *snapshot, .last = *snapshot, .exists = exists}, note);
+    if (checked.ok()) continue;
+    VARVE_RETURN_IF_ERROR(RefuseIfOutage(catalog, doing, checked));
+    break;
+  }
+  return abandoned;
+}
+
+absl::Status AskForRetraction(const Catalog& catalog, std::string_view doing,
+                              SnapshotId abandoned) {
+  const std::shared_ptr<const Ref> ref = catalog.LatestState()->ref;
+  return absl::FailedPreconditionError(
+      StrCat("cannot ", doing, ": the files of snapshot ", abandoned,
+             " are gone, and that would prevent the repair; run 'varve retract ", abandoned,
+             ref == nullptr ? "" : StrCat(" --ref=", ref->name), "' first"));
+}
+
 }  // namespace
 
 std::vector<std::shared_ptr<Catalog>> BranchesThatAreOpen(const Catalog& main) {
@@ -110,33 +150,15 @@ absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch) {
 }
 
 absl::Status CheckNeedsNoRepair(const Catalog& catalog, std::string_view doing, SnapshotId last) {
-  assert(!doing.empty());
-  if (!CheckHasLake(*catalog.LatestState()).ok()) return absl::OkStatus();
-  auto& doubts = catalog.listener<CommitsInDoubt>();
-  doubts.AwaitUpTo(last);
-  // A process that does not serve the catalog goes by what its last server has recorded.
-  std::optional<DoubtRecord> record = doubts.Record(catalog);
-  if (!record.has_value()) record = ReadDoubtRecord(catalog);
-  VARVE_ASSIGN_OR_RETURN(std::set<SnapshotId> suspects, FindUnansweredSnapshots(catalog, *record));
-  suspects.erase(suspects.upper_bound(last), suspects.end());
-  FileProbe files;
-  const FileExists exists = [&](const std::string& path) { return files.Exists(path); };
-  std::optional<SnapshotId> abandoned;
-  const auto note = [&](const AbandonedCommit& commit) {
-    if (commit.is_current) abandoned = commit.snapshot;
-    return absl::OkStatus();
-  };
-  for (auto snapshot = suspects.rbegin(); snapshot != suspects.rend() && !abandoned; ++snapshot) {
-    const absl::Status checked = FindAbandonedCommits(
-        catalog.Current(), {.first = *snapshot, .last = *snapshot, .exists = exists}, note);
-    if (!checked.ok()) return RefuseIfOutage(catalog, doing, checked);
-  }
-  if (!abandoned.has_value()) return absl::OkStatus();
-  const std::shared_ptr<const Ref> ref = catalog.LatestState()->ref;
-  return absl::FailedPreconditionError(
-      StrCat("cannot ", doing, ": the files of snapshot ", *abandoned,
-             " are gone, and that would prevent the repair; run 'varve retract ", *abandoned,
-             ref == nullptr ? "" : StrCat(" --ref=", ref->name), "' first"));
+  VARVE_ASSIGN_OR_RETURN(const auto abandoned, FindCommitToRepair(catalog, doing, last));
+  return abandoned.has_value() ? AskForRetraction(catalog, doing, *abandoned) : absl::OkStatus();
+}
+
+absl::Status CheckNeedsNoRetraction(Catalog* catalog, std::string_view doing) {
+  VARVE_ASSIGN_OR_RETURN(const auto abandoned, FindCommitToRepair(*catalog, doing, kNoEnd));
+  return abandoned.has_value() && Retract(catalog, *abandoned, {.dry_run = true}).ok()
+             ? AskForRetraction(*catalog, doing, *abandoned)
+             : absl::OkStatus();
 }
 
 HealthCheck HealthOn(const Catalog& catalog, const Abandonment& abandonment) {

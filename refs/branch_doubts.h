@@ -36,6 +36,11 @@ absl::Status CheckNoCommitIsAbandoned(const Catalog& main, const Ref& branch);
 absl::Status CheckNeedsNoRepair(const Catalog& catalog, std::string_view doing,
                                 SnapshotId last = kNoEnd);
 
+// The same for a restore or a merge, which may build on the commit. Only a retraction takes back
+// all of a commit, so that comes first. If it is impossible, the check passes, since a restore is
+// then the repair.
+absl::Status CheckNeedsNoRetraction(Catalog* catalog, std::string_view doing);
+
 // As HealthOf; on a branch, the texts name it.
 HealthCheck HealthOn(const Catalog& catalog, const Abandonment& abandonment);
 // What the server has found on the catalog and on its open branches.

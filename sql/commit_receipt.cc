@@ -60,7 +60,7 @@ class DoubtWait : public Wait {
 
   absl::Status CheckNoneIsAbandoned() const {
     const std::optional<SnapshotId> abandoned = doubts().FindAbandoned(ids_);
-    if (!abandoned.has_value()) return CheckKeepsHistory();
+    if (!abandoned.has_value()) return CheckAllowsRepair();
     const std::shared_ptr<const Ref> ref = lake_->lake->catalog->LatestState()->ref;
     return MakeError(sqlstate::kObjectNotInPrerequisiteState,
                      StrCat("nothing was committed: the transaction builds on snapshot ",
@@ -72,18 +72,17 @@ class DoubtWait : public Wait {
  private:
   CommitsInDoubt& doubts() const { return lake_->lake->catalog->listener<CommitsInDoubt>(); }
 
-  absl::Status CheckKeepsHistory() const {
+  absl::Status CheckAllowsRepair() const {
     const RowTransaction& rows = lake_->rows;
-    if (rows.last_snapshot() != rows.base().last_snapshot() && !ExpiresSnapshots(rows)) {
-      return absl::OkStatus();
-    }
-    const std::optional<SnapshotId> unrepaired = doubts().FindUnrepaired(ids_);
-    if (!unrepaired.has_value()) return absl::OkStatus();
+    const bool edits_history =
+        rows.last_snapshot() == rows.base().last_snapshot() || ExpiresSnapshots(rows);
+    const std::optional<SnapshotId> snapshot =
+        edits_history ? doubts().FindUnrepaired(ids_) : doubts().FindUnseen(ids_);
+    if (!snapshot.has_value()) return absl::OkStatus();
     return MakeError(
         sqlstate::kObjectNotInPrerequisiteState,
-        StrCat("nothing was committed: the transaction would erase history that is needed to "
-               "repair snapshot ",
-               *unrepaired,
+        StrCat("nothing was committed: the transaction would prevent the repair of snapshot ",
+               *snapshot,
                ", whose files are gone or cannot be checked now; 'varve doctor' says what to do"));
   }
 

@@ -232,7 +232,8 @@ absl::StatusOr<std::vector<CommitsInDoubt::Id>> CommitsInDoubt::FindDependencies
       if (entry.snapshot > transaction.base().last_snapshot()) continue;
       if (expires && entry.NeedsHistory()) {
         ids.push_back(id);
-      } else if ((entry.Holds(now) || entry.Refuses() || (edits_history && entry.NeedsHistory())) &&
+      } else if ((entry.Holds(now) || entry.Refuses() || entry.IsUnseen() ||
+                  (edits_history && entry.NeedsHistory())) &&
                  (entry.may_define || !only_appends)) {
         candidates.push_back({id, entry.snapshot, entry.dependents});
       }
@@ -266,6 +267,10 @@ bool CommitsInDoubt::MustWaitFor(std::span<const Id> ids, const std::function<vo
 
 std::optional<SnapshotId> CommitsInDoubt::FindAbandoned(std::span<const Id> ids) const {
   return Find(ids, &Entry::Refuses);
+}
+
+std::optional<SnapshotId> CommitsInDoubt::FindUnseen(std::span<const Id> ids) const {
+  return Find(ids, &Entry::IsUnseen);
 }
 
 std::optional<SnapshotId> CommitsInDoubt::FindUnrepaired(std::span<const Id> ids) const {
@@ -354,6 +359,7 @@ bool CommitsInDoubt::NoteChecked(const Catalog& catalog, const Check& check,
     if (entry.stage != Stage::kInDoubt) return true;  // the answer has arrived meanwhile
     if (entry.retained_until - kDoubtHold > check.begun) found.reset();  // retracted meanwhile
     is_news = entry.abandonment != found;
+    entry.has_failed_check = false;
     entry.abandonment = std::move(found);
     if (entry.abandonment.has_value() && entry.NeedsHistory()) {
       entry.held_until.reset();
@@ -371,6 +377,7 @@ bool CommitsInDoubt::NoteChecked(const Catalog& catalog, const Check& check,
 void CommitsInDoubt::NoteCheckFailed(const Check& check, bool may_recover) {
   Update(check.id, [&](Entry& entry) {
     if (entry.stage != Stage::kInDoubt) return true;  // the answer has arrived meanwhile
+    entry.has_failed_check = true;
     if (!entry.Refuses() && !(may_recover && entry.NeedsHistory())) entry.Release();
     if (entry.held_until.has_value())
       entry.held_until = check.begun - kLongestCheck;  // nobody waits

@@ -11,9 +11,9 @@
 //       ▼
 //   abandoned: dependents are refused until it is retracted
 //
-// Only a look at the files ends the protection of history. While the storage does not answer, or a
-// commit is abandoned and cannot be retracted, dependents go on. But nobody may erase what the
-// commit has replaced, because a retraction or a restore needs that.
+// Only a look at the files ends the protection, so dependents are also refused while the storage
+// does not answer. If a commit is abandoned and cannot be retracted, they go on. But nobody may
+// erase what the commit has replaced, because a restore needs that.
 //
 // This class asks no storage. The server does, and reports here (server/abandonment_watch.h).
 //
@@ -77,6 +77,8 @@ class CommitsInDoubt : public LastingListener {
   bool MustWaitFor(std::span<const Id> ids, const std::function<void()>& wake);
   // The snapshot of one that is abandoned, and can be retracted.
   std::optional<SnapshotId> FindAbandoned(std::span<const Id> ids) const;
+  // The snapshot of one whose files could not be looked for.
+  std::optional<SnapshotId> FindUnseen(std::span<const Id> ids) const;
   // The snapshot of one that may yet need a repair, so that its history must not be erased.
   std::optional<SnapshotId> FindUnrepaired(std::span<const Id> ids) const;
 
@@ -102,8 +104,8 @@ class CommitsInDoubt : public LastingListener {
   std::vector<Check> DueChecks();
   // `found`: nullopt if it is not abandoned. Returns whether that is news.
   bool NoteChecked(const Catalog& catalog, const Check& check, std::optional<Abandonment> found);
-  // The storage cannot be asked, so waiting is of no use. If it `may_recover`, the commit keeps its
-  // history until a check succeeds.
+  // The storage cannot be asked, so waiting is of no use. If it `may_recover`, the commit stays
+  // protected until a check succeeds.
   void NoteCheckFailed(const Check& check, bool may_recover);
   void NoteRetracted(SnapshotId snapshot, SnapshotId by);
 
@@ -125,7 +127,8 @@ class CommitsInDoubt : public LastingListener {
     Committer who;
     bool is_inherited = true;  // from a previous writer
     bool may_be_unanswered = true;
-    bool may_define = true;  // false: it is known to change no definition
+    bool has_failed_check = false;  // the last one
+    bool may_define = true;         // false: it is known to change no definition
     Clock::time_point added = Clock::now();
     // Dependents wait until then; in doubt, until a check that began then.
     std::optional<Clock::time_point> held_until;
@@ -145,6 +148,7 @@ class CommitsInDoubt : public LastingListener {
     }
     bool Refuses() const { return abandonment.has_value() && abandonment->obstacle.empty(); }
     bool NeedsHistory() const;
+    bool IsUnseen() const { return has_failed_check && !abandonment.has_value() && NeedsHistory(); }
     void Doubt();
     void Release();
     void ScheduleCheck(Clock::time_point checked);

@@ -31,6 +31,7 @@ INSERT = Change("inserted_into_table:1", INSERT_SQL)
 FLUSH = INSERT.listed_as("inserted_into_table:1,inline_flush:1")
 OVERWRITE = Change("deleted_from_table:1", end("data_file")) + INSERT
 DEPENDENT = delete_inline(30)
+RESTORE = "restore", "unique_visitors", f"--to={DOUBTFUL - 1}", "--metadata-only"
 FOLLOW_UP = "SELECT table_name FROM ducklake_inlined_data_tables"
 
 
@@ -228,15 +229,22 @@ class LostAnswerTest(DoubtTest):
         self.must("retract", DOUBTFUL, self.catalog)
         self.must("branch", "create", "new", self.catalog)
 
-    def test_a_restore_is_a_repair_too(self):
+    def test_a_retraction_comes_before_a_restore_or_a_merge(self):
         self.start()
+        self.must("branch", "create", "load", self.catalog)
         self.abandon()
+        for command in RESTORE, ("merge", "load"):
+            self.assertIn(f"run 'varve retract {DOUBTFUL}' first", varve(*command, self.catalog).stderr)
+
+    def test_a_restore_is_the_repair_if_no_retraction_is_possible(self):
+        self.start("--guard=log")
+        self.abandon()
+        self.commit(DEPENDENT).close()
         self.await_true(self.advice)
-        self.must("restore", "unique_visitors", f"--to={DOUBTFUL - 1}", "--metadata-only", self.catalog)
+        self.must(*RESTORE, self.catalog)
         self.assertEqual(self.live_files(), [20])
         self.must("abandoned", self.catalog)
         self.must("branch", "create", "new", self.catalog)
-        self.assertIn("nothing is left to do", varve("retract", DOUBTFUL, self.catalog).stderr)
         self.await_true(lambda: not self.advice())
 
     def test_a_guard_that_only_logs_refuses_nothing(self):
@@ -303,14 +311,25 @@ class HistoryTest(DoubtTest):
         (self.folder / "away").rename(self.folder / "data")
         self.await_true(lambda: self.live_files() == [20])
 
-    def test_after_a_dependent_commit_a_restore_remains(self):
+    def test_nothing_builds_on_the_commit_during_the_outage(self):
         self.crash_while_storage_is_away()
         with mock.patch.object(self, "files", self.folder / "away/main/t"):
-            self.commit(DEPENDENT).close()
+            self.assertRaisesRegex(psycopg2.Error, f"prevent the repair of snapshot {DOUBTFUL}", self.commit, DEPENDENT)
+            self.commit(INSERT).close()
+        self.assertIn("storage is out of reach", varve(*RESTORE, self.catalog).stderr)
         (self.folder / "away").rename(self.folder / "data")
+        self.await_true(lambda: self.live_files() == [20, 40])
+
+    def test_after_a_dependent_commit_a_restore_remains(self):
+        self.crash_while_storage_is_away("--guard=log")
+        with mock.patch.object(self, "files", self.folder / "away/main/t"):
+            self.commit(DEPENDENT).close()
+        self.server.kill()
+        (self.folder / "away").rename(self.folder / "data")
+        self.server = self.serve(self.catalog, retracts=True)
         self.assertIn("snapshot 4 depends on it", self.await_true(self.advice)[0])
         self.assertEqual(self.server.sql(self.EXPIRY), "55000")
-        self.must("restore", "unique_visitors", f"--to={DOUBTFUL - 1}", "--metadata-only", self.catalog)
+        self.must(*RESTORE, self.catalog)
         self.assertEqual(self.server.sql("SELECT path FROM ducklake_data_file WHERE end_snapshot IS NULL"),
                          [(self.file(2).name,)])
         self.await_true(lambda: not self.advice())
