@@ -157,7 +157,7 @@ absl::StatusOr<Report> RunMerge(const Call& call, const Context& context, Catalo
   VARVE_ASSIGN_OR_RETURN(const Caller publisher, PublisherOf(call, context));
   request.rights = publisher.RightsIn(context.metadata_schema);
   if (call.Has("expect_state")) request.expected_state = call.Text("expect_state");
-  if (!request.dry_run) VARVE_RETURN_IF_ERROR(CheckNeedsNoRetraction(main, "merge"));
+  VARVE_RETURN_IF_ERROR(CheckNeedsNoRetraction(main, "merge"));
   VARVE_ASSIGN_OR_RETURN(MergeReport merge, MergeBranch(main, request));
   Report report{.warnings = WarningsOf(merge), .conclusion = {MergeConclusion(request, merge)}};
   const bool has_snapshots = merge.first_snapshot <= merge.last_snapshot && !merge.has_conflicts();
@@ -223,7 +223,7 @@ absl::StatusOr<Report> RunUnmerge(const Call& call, const Context& context, Cata
                                .dry_run = call.is_dry_run(),
                                .rows_only = call.Boolean("rows_only"),
                                .rows = rows.get()};
-  if (!request.dry_run) VARVE_RETURN_IF_ERROR(CheckNeedsNoRetraction(main, "undo the merge"));
+  VARVE_RETURN_IF_ERROR(CheckNeedsNoRetraction(main, "undo the merge"));
   VARVE_ASSIGN_OR_RETURN(const UnmergeReport undo, UndoMerge(main, request));
   const std::string_view outcome = undo.objects.empty()   ? "has left nothing to undo"
                                    : undo.has_conflicts() ? "cannot be undone"

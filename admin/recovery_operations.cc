@@ -46,6 +46,7 @@ absl::StatusOr<Report> RunHeal(const Call& call, const Context& context, Catalog
   options.on_progress = [&](uint64_t rows) { context.progress("examining", 0, 0, rows); };
   VARVE_ASSIGN_OR_RETURN(options.choices, ParseChoices(call.Text("choose")));
   VARVE_RETURN_IF_ERROR(WithSqlState(CheckHasLake(*catalog->LatestState()), kNoLake));
+  VARVE_RETURN_IF_ERROR(CheckNeedsNoRetraction(catalog, "heal"));
   const bool reads_all = call.Boolean("read_files");
   if (reads_all) VARVE_RETURN_IF_ERROR(CheckMayUseDataPath(context, "read files"));
   const absl::StatusOr<std::vector<FileColumn>> nans = FindUnstatedNans(
@@ -117,7 +118,7 @@ absl::StatusOr<Report> RunUndo(const Call& call, const Context& context, Catalog
   if (call.Has("to_tag")) {
     VARVE_ASSIGN_OR_RETURN(request.tag, ViewOfTag(call.Text("to_tag"), context, *catalog));
   }
-  if (!request.dry_run) VARVE_RETURN_IF_ERROR(CheckNeedsNoRetraction(catalog, "restore"));
+  VARVE_RETURN_IF_ERROR(CheckNeedsNoRetraction(catalog, "restore"));
   const absl::StatusOr<UndoReport> undo = Undo(catalog, request);
   VARVE_ASSIGN_OR_RETURN(Report report, ReportOf(undo));
   report.warnings = undo->warnings;

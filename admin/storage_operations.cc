@@ -184,6 +184,7 @@ absl::StatusOr<Report> RunMigrate(const Call& call, const Context& /*context*/, 
         "a migration cannot be undone, so name its target: --to=1.0, which DuckDB 1.5 and 2.0 can "
         "attach, or --to=1.1, which needs DuckDB 2.0 (in SQL, to_version => '1.1')");
   }
+  VARVE_RETURN_IF_ERROR(CheckNeedsNoRetraction(catalog, "migrate"));
   const std::string to =
       call.Has("to_version") ? call.Text("to_version") : std::string(kNewestDuckLake);
   VARVE_ASSIGN_OR_RETURN(

@@ -14,7 +14,6 @@
 #include "catalog/ref_state.h"
 #include "lake/files/storage_access.h"
 #include "lake/retract/commits_in_doubt.h"
-#include "lake/retract/retraction.h"
 #include "objects/file_probe.h"
 #include "refs/open_refs.h"
 
@@ -76,7 +75,7 @@ absl::Status RefuseIfOutage(const Catalog& catalog, std::string_view doing,
       StrCat("cannot ", doing,
              " while the lake's storage is out of reach, because a client may have lost the answer "
              "to a commit and deleted its files (",
-             MessageOf(cause), "); try again when the storage is back, or see 'varve doctor'"));
+             MessageOf(cause), "). Try again when the storage is back, or ", kStorageRemedies));
 }
 
 // Returns the newest commit up to `last` that has left a table unreadable.
@@ -115,7 +114,8 @@ absl::Status AskForRetraction(const Catalog& catalog, std::string_view doing,
   return absl::FailedPreconditionError(
       StrCat("cannot ", doing, ": the files of snapshot ", abandoned,
              " are gone, and that would prevent the repair; run 'varve retract ", abandoned,
-             ref == nullptr ? "" : StrCat(" --ref=", ref->name), "' first"));
+             ref == nullptr ? "" : StrCat(" --ref=", ref->name),
+             "' first, which repairs the lake or says what else does"));
 }
 
 }  // namespace
@@ -156,9 +156,9 @@ absl::Status CheckNeedsNoRepair(const Catalog& catalog, std::string_view doing, 
 
 absl::Status CheckNeedsNoRetraction(Catalog* catalog, std::string_view doing) {
   VARVE_ASSIGN_OR_RETURN(const auto abandoned, FindCommitToRepair(*catalog, doing, kNoEnd));
-  return abandoned.has_value() && Retract(catalog, *abandoned, {.dry_run = true}).ok()
-             ? AskForRetraction(*catalog, doing, *abandoned)
-             : absl::OkStatus();
+  if (!abandoned.has_value()) return absl::OkStatus();
+  VARVE_ASSIGN_OR_RETURN(const std::string obstacle, FindObstacleToRetraction(catalog, *abandoned));
+  return obstacle.empty() ? AskForRetraction(*catalog, doing, *abandoned) : absl::OkStatus();
 }
 
 HealthCheck HealthOn(const Catalog& catalog, const Abandonment& abandonment) {

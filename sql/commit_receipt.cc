@@ -73,11 +73,8 @@ class DoubtWait : public Wait {
   CommitsInDoubt& doubts() const { return lake_->lake->catalog->listener<CommitsInDoubt>(); }
 
   absl::Status CheckAllowsRepair() const {
-    const RowTransaction& rows = lake_->rows;
-    const bool edits_history =
-        rows.last_snapshot() == rows.base().last_snapshot() || ExpiresSnapshots(rows);
     const std::optional<SnapshotId> snapshot =
-        edits_history ? doubts().FindUnrepaired(ids_) : doubts().FindUnseen(ids_);
+        EditsHistory(lake_->rows) ? doubts().FindUnrepaired(ids_) : doubts().FindUnseen(ids_);
     if (!snapshot.has_value()) return absl::OkStatus();
     return MakeError(
         sqlstate::kObjectNotInPrerequisiteState,

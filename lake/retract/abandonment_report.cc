@@ -48,6 +48,12 @@ bool IsFolderMissing(const std::string& file) {
 
 }  // namespace
 
+absl::StatusOr<std::string> FindObstacleToRetraction(Catalog* catalog, SnapshotId snapshot) {
+  const absl::Status tried = Retract(catalog, snapshot, {.dry_run = true}).status();
+  if (absl::IsAborted(tried) || absl::IsUnavailable(tried) || IsIoError(tried)) return tried;
+  return std::string(MessageOf(tried));
+}
+
 absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, SnapshotId snapshot,
                                                             const FileExists& exists,
                                                             bool may_be_unanswered) {
@@ -62,11 +68,9 @@ absl::StatusOr<std::optional<Abandonment>> CheckAbandonment(Catalog* catalog, Sn
                commit.is_current};
       return absl::OkStatus();
     }
-    absl::Status possible = Retract(catalog, commit.snapshot, {.dry_run = true}).status();
-    // These may pass, whereas an obstacle ends the commit's protection.
-    if (absl::IsAborted(possible) || absl::IsUnavailable(possible) || IsIoError(possible))
-      return possible;
-    found = {commit.snapshot, commit.path, std::string(MessageOf(possible)), commit.is_current};
+    VARVE_ASSIGN_OR_RETURN(const std::string obstacle,
+                           FindObstacleToRetraction(catalog, commit.snapshot));
+    found = {commit.snapshot, commit.path, obstacle, commit.is_current};
     return absl::OkStatus();
   };
   VARVE_RETURN_IF_ERROR(FindAbandonedCommits(

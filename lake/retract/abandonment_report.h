@@ -23,6 +23,10 @@ struct Abandonment {
   bool operator==(const Abandonment&) const = default;
 };
 
+// Returns why the commit cannot be retracted, or an empty text if it can. An obstacle lets later
+// commits go on, so a failure that may pass, such as a running clean-up, is returned as an error.
+absl::StatusOr<std::string> FindObstacleToRetraction(Catalog* catalog, SnapshotId snapshot);
+
 // nullopt: the commit has its files. If it was not `may_be_unanswered` (doubt_record.h), or is
 // inherited (catalog/lineage.h), that is the obstacle. Changes nothing. Errors: those of
 // FindAbandonedCommits.

@@ -220,7 +220,7 @@ absl::StatusOr<std::vector<CommitsInDoubt::Id>> CommitsInDoubt::FindDependencies
   std::vector<Id> ids;
   std::vector<Candidate> candidates;
   const bool only_appends = OnlyAppends(transaction);
-  const bool edits_history = transaction.last_snapshot() == transaction.base().last_snapshot();
+  const bool edits_history = EditsHistory(transaction);
   // A restore needs the snapshot before the commit, even if no other row would go with it.
   const bool expires = ExpiresSnapshots(transaction);
   // This includes DuckDB's clean-up after a flush, which must never be refused.

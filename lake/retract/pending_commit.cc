@@ -55,6 +55,11 @@ bool ExpiresSnapshots(const RowTransaction& transaction) {
   return snapshots != nullptr && !snapshots->removed.empty();
 }
 
+bool EditsHistory(const RowTransaction& transaction) {
+  return transaction.last_snapshot() == transaction.base().last_snapshot() ||
+         ExpiresSnapshots(transaction);
+}
+
 absl::StatusOr<std::shared_ptr<const Dependents>> DependentsOf(const ReadView& view,
                                                                SnapshotId snapshot) {
   std::vector<RowEdit> edits;

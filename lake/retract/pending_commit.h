@@ -23,6 +23,9 @@ bool OnlyAppends(const RowTransaction& transaction);
 
 bool ExpiresSnapshots(const RowTransaction& transaction);
 
+// Whether it expires snapshots, or changes rows without adding a snapshot, as a clean-up does.
+bool EditsHistory(const RowTransaction& transaction);
+
 // Nothing builds on a commit that the change feed no longer has.
 absl::StatusOr<std::shared_ptr<const Dependents>> DependentsOf(const ReadView& view,
                                                                SnapshotId snapshot);

@@ -429,9 +429,11 @@ absl::Status Retraction::RefuseFor(const ReadView& view,
                                            "be retracted with --table"
                                          : " already retracted it")
                     : StrCat("snapshot ", later, " depends on it (", dependent.row, "); ",
-                             defined_.empty()
-                                 ? "retract that first, or only other tables with --table"
-                                 : "--rows-only leaves definitions as they are");
+                             "retract that first, or run 'varve restore TABLE --to=", snapshot_ - 1,
+                             "' for every table that snapshot ", snapshot_, " has changed; ",
+                             defined_.empty() ? "--table retracts only other tables"
+                                              : "--rows-only leaves definitions as they are, so a "
+                                                "table that it has replaced does not come back");
         }
         return absl::OkStatus();
       }));
