@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/strings.h"
 #include "catalog/ref_state.h"
+#include "lake/files/ownership.h"
 #include "refs/branch_doubts.h"
 #include "refs/lifecycle.h"
 #include "refs/open_refs.h"
@@ -39,6 +40,14 @@ absl::StatusOr<std::shared_ptr<const Ref>> FindNamedRef(const Call& call, const 
   return found;
 }
 
+// Brings the list of clones in the data path up to date. After a failure, the server's next survey
+// of the ownership does that.
+void NoteIfOfClone(const Ref& ref, const Context& context, Catalog* main) {
+  if (ref.name.starts_with(kCloneTagPrefix) && !context.worker_program.empty()) {
+    ClaimDataPath(main).IgnoreError();
+  }
+}
+
 template <bool kIsTag>
 absl::StatusOr<Report> RunCreateRef(const Call& call, const Context& context, Catalog* main) {
   RefRequest request{.name = call.Text(kName.name),
@@ -58,6 +67,7 @@ absl::StatusOr<Report> RunCreateRef(const Call& call, const Context& context, Ca
   VARVE_RETURN_IF_ERROR(
       CheckNeedsNoRepair(origin, "create a branch or tag", request.snapshot.value_or(kNoEnd)));
   VARVE_ASSIGN_OR_RETURN(const std::shared_ptr<const Ref> ref, CreateRef(main, request));
+  NoteIfOfClone(*ref, context, main);
   const std::string_view lake = DatabaseName::Split(context.database).lake;
   return Report{.rows = {RefRow(*ref)},
                 .conclusion = {StrCat("created ", ref->Label(), " at snapshot ", ref->snapshot,
@@ -71,6 +81,7 @@ template <bool kIsTag>
 absl::StatusOr<Report> RunDropRef(const Call& call, const Context& context, Catalog* main) {
   VARVE_ASSIGN_OR_RETURN(const auto ref, FindNamedRef(call, context, *main, kIsTag));
   VARVE_ASSIGN_OR_RETURN(const uint64_t files, DropRef(main, *ref));
+  NoteIfOfClone(*ref, context, main);
   Report report{.rows = {RefRow(*ref)}, .conclusion = {StrCat("dropped ", ref->Label())}};
   if (files > 0) {
     StrAppend(&report.conclusion.back(), "; ", Counted(files, "file"), " scheduled for deletion");

@@ -221,7 +221,7 @@ absl::Status WatchOwnership(const JobRun& run) {
                          may_commit ? SaveLineage(catalog) : ReadLineage(*catalog));
   // The check below reports a failure.
   if (run.uses_storage && may_commit) ClaimDataPath(catalog).IgnoreError();
-  if (!run.uses_storage && may_commit) VARVE_RETURN_IF_ERROR(SetUsesStorage(catalog, false));
+  if (!run.uses_storage && may_commit) VARVE_RETURN_IF_ERROR(ClearUsesStorage(catalog));
   std::optional<HealthCheck> found;
   if (run.uses_storage || lineage.awaits_adoption() || lineage.recorded_csn() > 0) {
     VARVE_ASSIGN_OR_RETURN(found, admin::CheckOwnership(*catalog, run.uses_storage));

@@ -16,6 +16,7 @@
 #include "catalog/ref_state.h"
 #include "interchange/checkpoint/checkpoint_info.h"
 #include "lake/files.h"
+#include "lake/files/owner_record.h"
 #include "objects/object_store.h"
 #include "tools/directory_server.h"
 #include "tools/flags.h"
@@ -102,8 +103,8 @@ absl::Status TagOriginOfClone(const ReadView& origin) {
                       MessageOf(may_write), "; run 'varve tag create' on the origin"));
     return absl::OkStatus();
   }
-  const std::string tag =
-      absl::FormatTime("clone/%Y%m%d-%H%M%E3S", absl::Now(), absl::UTCTimeZone());
+  const std::string tag = StrCat(
+      kCloneTagPrefix, absl::FormatTime("%Y%m%d-%H%M%E3S", absl::Now(), absl::UTCTimeZone()));
   std::vector<admin::Argument> state = {{"snapshot", StrCat(origin.snapshot())}};
   if (ref != nullptr) state.push_back({std::string(admin::kSource.name), ref->name});
   VARVE_RETURN_IF_ERROR(Within("the clone was made, but no tag keeps its files",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <nlohmann/json.hpp>
 #include <regex>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "base/text.h"
 #include "catalog/commit_log.h"
 #include "catalog/commit_view.h"
+#include "catalog/ref_set.h"
 #include "catalog/upkeep/file_paths.h"
 #include "objects/data_bucket.h"
 #include "objects/object_store.h"
@@ -26,6 +28,7 @@ namespace {
 
 constexpr uint64_t kLongestOwnerRecord = 64 << 10;
 constexpr const char* kCopiesSuffix = ".copies";
+constexpr const char* kClonesSuffix = ".clones";
 constexpr size_t kMostNotedCopies = 50;  // any one keeps other lakes off
 constexpr int kMostPredecessors = 5;
 
@@ -101,16 +104,28 @@ OwnerRecord NewRecord(const Catalog& main, const proto::Lineage& lineage, const 
           .time = absl::ToUnixMicros(absl::Now())};
 }
 
-// Writes only a change.
-absl::Status EditCopies(DataFolder* folder, const std::string& path,
-                        absl::FunctionRef<void(OwnerRecords*)> edit) {
+OwnerRecords RecordsOfClones(const Catalog& main, const OwnerRecord& owner) {
+  OwnerRecords clones;
+  const std::shared_ptr<const RefSet> refs = main.LatestState()->refs;
+  for (const auto& [name, ref] : *refs) {
+    if (!ref->is_tag || !name.starts_with(kCloneTagPrefix)) continue;
+    clones.push_back({name, owner.lake, owner.home, absl::ToUnixMicros(ref->created)});
+  }
+  return clones;
+}
+
+// Keeps the last records if there are too many, and writes only a change.
+absl::Status EditRecords(DataFolder* folder, const std::string& path,
+                         absl::FunctionRef<void(OwnerRecords*)> edit) {
   const absl::StatusOr<OwnerRecords> before = ReadRecordFile(folder, path);
   if (!absl::IsDataLoss(before.status())) VARVE_RETURN_IF_ERROR(before.status());
-  OwnerRecords copies = before.value_or(OwnerRecords());
-  edit(&copies);
-  if (copies.size() > kMostNotedCopies) copies.erase(copies.begin());
-  if (before.ok() && TextOfRecords(*before) == TextOfRecords(copies)) return absl::OkStatus();
-  return copies.empty() ? folder->Remove(path) : folder->Put(path, TextOfRecords(copies));
+  OwnerRecords records = before.value_or(OwnerRecords());
+  edit(&records);
+  if (records.size() > kMostNotedCopies) {
+    records.erase(records.begin(), records.end() - kMostNotedCopies);
+  }
+  if (before.ok() && TextOfRecords(*before) == TextOfRecords(records)) return absl::OkStatus();
+  return records.empty() ? folder->Remove(path) : folder->Put(path, TextOfRecords(records));
 }
 
 }  // namespace
@@ -178,7 +193,7 @@ absl::Status OwnerRecordFile::Write(const Catalog& main, bool adopts) const {
     RemoveRecordsAt(main, kept, copies);
   };
   if (adopts)
-    VARVE_RETURN_IF_ERROR(EditCopies(folder_.get(), path_ + kCopiesSuffix, note_adoption));
+    VARVE_RETURN_IF_ERROR(EditRecords(folder_.get(), path_ + kCopiesSuffix, note_adoption));
   RemoveRecordsAt(main, kept, &found.others);
   found.others.push_back(std::move(own));
   const std::string text = TextOfRecords(found.others);
@@ -189,11 +204,40 @@ absl::Status OwnerRecordFile::Write(const Catalog& main, bool adopts) const {
 absl::Status OwnerRecordFile::NoteCopy(const Catalog& main) const {
   VARVE_ASSIGN_OR_RETURN(const OwnerRecords owners, ReadRecordFile(folder_.get(), path_));
   const std::optional<OwnerRecord> owner = SortOutRecords(owners, lake_, lineage_).own;
-  return EditCopies(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
+  return EditRecords(folder_.get(), path_ + kCopiesSuffix, [&](OwnerRecords* copies) {
     if (std::ranges::count(*copies, lineage_.id(), &OwnerRecord::id) > 0) return;
     RemoveRecordsAt(main, kMostPredecessors, copies);
     copies->push_back(NewRecord(main, lineage_, owner.has_value() ? owner->lake : lake_));
   });
+}
+
+absl::Status OwnerRecordFile::NoteClones(const Catalog& main, const OwnerRecord& owner) const {
+  return EditRecords(folder_.get(), path_ + kClonesSuffix, [&](OwnerRecords* clones) {
+    std::erase_if(*clones, [&](const OwnerRecord& clone) { return clone.lake == owner.lake; });
+    std::ranges::move(RecordsOfClones(main, owner), std::back_inserter(*clones));
+    std::ranges::sort(*clones, {}, &OwnerRecord::time);
+  });
+}
+
+absl::Status OwnerRecordFile::CheckKnowsClones(const Catalog& main,
+                                               const OwnerRecord& owner) const {
+  const std::string path = path_ + kClonesSuffix;
+  VARVE_ASSIGN_OR_RETURN(const OwnerRecords listed, ReadRecordFile(folder_.get(), path));
+  const std::shared_ptr<const RefSet> refs = main.LatestState()->refs;
+  for (const OwnerRecord& clone : listed) {
+    const auto tag = refs->find(clone.id);
+    if (clone.lake != owner.lake ||
+        (tag != refs->end() && absl::ToUnixMicros(tag->second->created) == clone.time)) {
+      continue;
+    }
+    return absl::FailedPreconditionError(StrCat(
+        "this catalog would delete the files of a clone, because it lacks the tag '", clone.id,
+        "' of ", clone.home,
+        ". First remove that clone, or copy its tables into new tables of the clone. Then drop the "
+        "tag there or, if that catalog is gone, delete ",
+        path));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<FoundRecords> ReadOwnerRecords(std::string_view folder, const ReadView& view,

@@ -8,6 +8,10 @@
 // `_varve_owner.copies` has the same form, and names the lakes' other catalogs: copies and former
 // owners. Copies never write the first file, so they undo no adoption.
 //
+// `_varve_owner.clones` has that form too, and lists the owner's tags that keep files for clones:
+// "id" is the tag's name, and "time" is when it was created. A backup from before a clone lacks its
+// tag, and learns of the clone only from this file.
+//
 // A record stays when a new catalog takes its home, because the old one may only have moved, or
 // have a backup. An adoption by the new one removes it.
 //
@@ -30,6 +34,8 @@
 namespace varve {
 
 inline constexpr std::string_view kOwnerRecordName = "_varve_owner";
+// Begins the name of the tag that keeps the files of a clone.
+inline constexpr std::string_view kCloneTagPrefix = "clone/";
 
 struct OwnerRecord {
   std::string id;
@@ -65,6 +71,10 @@ class OwnerRecordFile {
   absl::Status Write(const Catalog& main, bool adopts) const;
   // Writes only what is new.
   absl::Status NoteCopy(const Catalog& main) const;
+  // Makes the lake's list of clones equal to the tags of `main`, whose record is `owner`.
+  absl::Status NoteClones(const Catalog& main, const OwnerRecord& owner) const;
+  // FailedPrecondition: `owner` has listed a clone whose tag `main` lacks.
+  absl::Status CheckKnowsClones(const Catalog& main, const OwnerRecord& owner) const;
 
  private:
   OwnerRecordFile() = default;

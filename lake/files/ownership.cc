@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/time/clock.h"
 #include "base/mutex.h"
 #include "base/status.h"
@@ -185,21 +184,20 @@ absl::StatusOr<FileOwnership> DecideOwnership(const Catalog& catalog, const Read
   return ownership;
 }
 
-// Changes the stored lineage, unless an import has replaced it since it was read.
-absl::Status AmendLineage(Catalog* main, const proto::Lineage& read,
-                          absl::FunctionRef<void(proto::Lineage*)> change) {
-  const auto amend = [&](Commit& commit) -> absl::Status {
+// Stores that the data path has a record, unless an import has replaced the lineage since `read`.
+absl::Status StoreThatRecordExists(Catalog* main, const proto::Lineage& read,
+                                   const std::string& data_path) {
+  VARVE_ASSIGN_OR_RETURN(const bool is_marked, UsesStorage(*main));
+  if (is_marked && read.recorded_data_path() == data_path) return absl::OkStatus();
+  const auto store = [&](Commit& commit) -> absl::Status {
     VARVE_ASSIGN_OR_RETURN(proto::Lineage latest, ReadLineage(*main));
     if (latest.id() != read.id()) return absl::OkStatus();
-    change(&latest);
+    latest.set_recorded_data_path(data_path);
     PutLineage(latest, &commit);
-    if (latest.recorded_data_path() != read.recorded_data_path() &&
-        !latest.recorded_data_path().empty()) {
-      MarkUsesStorage(&commit);
-    }
+    MarkUsesStorage(&commit);
     return absl::OkStatus();
   };
-  return main->Commit({.prepare = amend, .leads_group = true});
+  return main->Commit({.prepare = store, .leads_group = true});
 }
 
 absl::StatusOr<FoundRecords> ReadRecordsOfDataPath(const ReadView& view,
@@ -296,7 +294,7 @@ absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadVi
   if (absl::IsDataLoss(found.status())) return FencedBy(FileOwnership::Kind::kUnknown, "");
   VARVE_ASSIGN_OR_RETURN(FileOwnership ownership,
                          DecideOwnership(catalog, view, lineage, found.value_or(FoundRecords())));
-  if (ownership.holder.has_value() && ownership.holder->needs == nullptr) return ownership;
+  if (!ownership.MayDeleteAny()) return ownership;
   absl::Status reached = found.ok() ? OpenLakeFolder(view).status() : found.status();
   if (reached.ok() && !found->own.has_value()) {
     reached = absl::FailedPreconditionError("no owner record has been written there");
@@ -325,12 +323,15 @@ absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main) {
   const ReadView view = LatestView(*main);
   VARVE_ASSIGN_OR_RETURN(const std::string data_path, DataPathOfView(view));
   VARVE_ASSIGN_OR_RETURN(const FoundRecords found, WriteRecordIfUnclaimed(*main, view, lineage));
-  if (found.own.has_value() && lineage.recorded_data_path() != data_path) {
-    VARVE_RETURN_IF_ERROR(AmendLineage(
-        main, lineage, [&](proto::Lineage* latest) { latest->set_recorded_data_path(data_path); }));
+  if (found.own.has_value()) VARVE_RETURN_IF_ERROR(StoreThatRecordExists(main, lineage, data_path));
+  VARVE_ASSIGN_OR_RETURN(const FileOwnership ownership,
+                         DecideOwnership(*main, view, lineage, found));
+  // Any other catalog may lack the tags of clones that the owner has made.
+  if (found.own.has_value() && ownership.MayDeleteAny()) {
+    VARVE_ASSIGN_OR_RETURN(const auto file, OwnerRecordFile::In(data_path, view, lineage));
+    VARVE_RETURN_IF_ERROR(file.NoteClones(*main, *found.own));
   }
-  if (found.own.has_value()) VARVE_RETURN_IF_ERROR(SetUsesStorage(main, true));
-  return DecideOwnership(*main, view, lineage, found);
+  return ownership;
 }
 
 absl::Status RecordProgress(Catalog* main) {
@@ -417,6 +418,7 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   if (adoption.unreachable.ok()) {
     VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file,
                            OwnerRecordFile::In(data_path, view, lineage));
+    if (found.own.has_value()) VARVE_RETURN_IF_ERROR(file.CheckKnowsClones(*main, *found.own));
     VARVE_RETURN_IF_ERROR(file.Write(*main, /*adopts=*/true));
     lineage.set_recorded_data_path(data_path);
   } else if (has_other_owner) {

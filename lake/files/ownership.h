@@ -44,6 +44,7 @@ struct FileOwnership {
   // Holds the files that another catalog may need; nullopt: there are none.
   std::optional<FileHolder> holder;
 
+  bool MayDeleteAny() const { return !holder.has_value() || holder->needs != nullptr; }
   bool hides_orphans() const {
     return holder.has_value() || kind == Kind::kSuccessor || kind == Kind::kCopied;
   }
@@ -60,7 +61,8 @@ absl::StatusOr<FileOwnership> ReadOwnershipIfSeen(const Catalog& catalog, const 
 // nothing may be deleted. A catalog that takes commits first writes a record that is missing.
 absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view);
 
-// ReadOwnership, which also stores that there is a record. Errors: also those of reaching the data
+// ReadOwnership, which also stores that there is a record, and notes the owner's clones beside it.
+// Errors: also those of reaching the data
 // path. Requires: the catalog takes commits.
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
 
@@ -86,6 +88,7 @@ struct Adoption {
   absl::Status former_unreachable;  // the same for one of Lineage.former_data_paths
 };
 // Makes the catalog the owner. When it returns, no former owner is deleting any more.
+// FailedPrecondition: the lake has a clone whose files this catalog would not keep.
 absl::StatusOr<Adoption> Adopt(Catalog* main);
 
 }  // namespace varve

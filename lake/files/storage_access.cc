@@ -57,16 +57,12 @@ absl::StatusOr<bool> UsesStorage(const Catalog& catalog) {
   return mark.has_value();
 }
 
-absl::Status SetUsesStorage(Catalog* main, bool uses_storage) {
+absl::Status ClearUsesStorage(Catalog* main) {
   assert(main->main() == nullptr);
   VARVE_ASSIGN_OR_RETURN(const bool is_marked, UsesStorage(*main));
-  if (is_marked == uses_storage) return absl::OkStatus();
-  return main->Commit({.prepare = [uses_storage](Commit& commit) {
-    if (uses_storage) {
-      MarkUsesStorage(&commit);
-    } else {
-      commit.PutDefault(std::string(kUsesStorageKey), std::nullopt);
-    }
+  if (!is_marked) return absl::OkStatus();
+  return main->Commit({.prepare = [](Commit& commit) {
+    commit.PutDefault(std::string(kUsesStorageKey), std::nullopt);
     return absl::OkStatus();
   }});
 }

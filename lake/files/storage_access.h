@@ -30,8 +30,8 @@ absl::Status RefuseWithoutStorage(std::string_view doing);
 // If its files cannot be seen, that is then an outage. Unlike the lineage, this mark stays in
 // copies, and through an adoption or a relocation.
 absl::StatusOr<bool> UsesStorage(const Catalog& catalog);
-// Commits a change of that mark, if it is one.
-absl::Status SetUsesStorage(Catalog* main, bool uses_storage);
+// Removes the mark, if it is there.
+absl::Status ClearUsesStorage(Catalog* main);
 // Sets the mark in a commit of main.
 void MarkUsesStorage(Commit* commit);
 

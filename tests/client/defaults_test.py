@@ -176,6 +176,26 @@ class HoldsTest(DefaultsTest):
         self.rebuild()
         self.assertEqual(self.server.attach("clone").sql(f"{ROWS}; {ROWS} AT (VERSION => 1)"), [(200,), (100,)])
 
+    def test_a_backup_from_before_a_clone_does_not_adopt_its_files(self):
+        self.server.varve("checkpoint", "create", self.folder / "backup")
+        self.server.varve("clone", self.server.catalog("clone"), f"--data-path={self.server.data_path('clone')}/")
+        varve("checkpoint", "restore", self.folder / "backup", f"--to={self.server.catalog('restored')}")
+        self.assertRaisesRegex(CommandError, "would delete the files of a clone.*_varve_owner.clones",
+                               self.server.varve, "adopt", lake="restored")
+        self.attach_without_path("restored").sql(f"DROP TABLE t; {CLEAN_UP}")
+        self.assertEqual(self.server.attach("clone").sql(ROWS), [(200,)])
+        tag, = json.loads((self.server.data_path() / f"{OWNER_RECORD}.clones").read_text())
+        self.server.varve("tag", "drop", tag["id"])
+        self.server.varve("adopt", lake="restored")
+
+    def test_a_backup_from_after_a_clone_adopts_and_keeps_its_files(self):
+        self.server.varve("clone", self.server.catalog("clone"), f"--data-path={self.server.data_path('clone')}/")
+        self.server.varve("checkpoint", "create", self.folder / "backup", "--hold=none")
+        varve("checkpoint", "restore", self.folder / "backup", f"--to={self.server.catalog('restored')}")
+        self.server.varve("adopt", lake="restored")
+        self.attach_without_path("restored").sql(f"DROP TABLE t; {CLEAN_UP}")
+        self.assertEqual(self.server.attach("clone").sql(ROWS), [(200,)])
+
     def test_an_export_is_read_after_a_clean_up(self):
         self.server.varve("export", f"--to=duckdb:{self.folder}/export.db")
         self.rebuild()
