@@ -16,6 +16,7 @@
 #include "golden/row_writer.h"
 #include "refs/lifecycle.h"
 #include "refs/open_refs.h"
+#include "tests/catalog/support/range_of_ids.h"
 
 namespace varve::golden {
 namespace {
@@ -82,7 +83,11 @@ class Run {
 
   absl::Status AddRef(std::string_view name, bool is_tag) {
     VARVE_RETURN_IF_ERROR(MakeWritable(&catalog_));
-    return CreateRef(catalog_.writer.get(), {.name = std::string(name), .is_tag = is_tag}).status();
+    Catalog* const main = catalog_.writer.get();
+    VARVE_RETURN_IF_ERROR(CreateRef(main, {.name = std::string(name), .is_tag = is_tag}).status());
+    if (is_tag) return absl::OkStatus();
+    VARVE_ASSIGN_OR_RETURN(Catalog* const branch, CatalogOf(main, name));
+    return LeaveRangeOfIds(*main, branch);
   }
 
   // Has main catch up with the work branch, and leaves a ref there.

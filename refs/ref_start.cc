@@ -3,6 +3,7 @@
 #include <rocksdb/iterator.h>
 
 #include <algorithm>
+#include <cassert>
 #include <map>
 #include <memory>
 #include <optional>
@@ -32,6 +33,8 @@ namespace varve {
 namespace {
 
 constexpr std::string_view kRetiredPrefix = "retired/";
+// This key has the highest counter at which a branch has begun. No ref has an empty name.
+constexpr std::string_view kLastRangeKey = kRetiredPrefix;
 
 std::string RetiredKey(const Ref& ref) {
   return StrCat(kRetiredPrefix, ref.name.substr(0, ref.name.find(kSuccessorSuffix)));
@@ -43,6 +46,47 @@ absl::StatusOr<proto::RetiredCounters> ReadRetired(const Commit& commit, const R
   proto::RetiredCounters retired;
   if (retired.ParseFromString(bytes.value_or(""))) return retired;
   return absl::DataLossError(StrCat("the retired counters of ", ref.Label(), " are malformed"));
+}
+
+// Returns a counter above `highest`. A long jump is by whole ranges, which a merge can take out.
+int64_t RaisedAbove(int64_t highest, int64_t counter) {
+  assert(counter <= highest);
+  const int64_t distance = highest - counter;
+  return distance < kRangeOfIds / 4 ? highest + 1
+                                    : counter + (distance / kRangeOfIds + 1) * kRangeOfIds;
+}
+
+int64_t HighestOf(const SnapshotCounters& counters) {
+  return std::max({counters.schema_version, counters.next_catalog_id, counters.next_file_id});
+}
+
+proto::RetiredCounters AllCountersAt(int64_t id) {
+  proto::RetiredCounters counters;
+  counters.set_schema_version(id);
+  counters.set_next_catalog_id(id);
+  counters.set_next_file_id(id);
+  return counters;
+}
+
+// Raises `taken` so that a new branch, whose source has the counters `source`, begins in a range of
+// ids that neither main nor another branch will reach.
+absl::Status TakeRangeOfIds(const SnapshotCounters& source, Commit* commit,
+                            proto::RetiredCounters* taken) {
+  VARVE_ASSIGN_OR_RETURN(const auto stored, commit->GetDefault(std::string(kLastRangeKey)));
+  VARVE_ASSIGN_OR_RETURN(const SnapshotCounters last,
+                         DecodeRetiredCounters(stored.value_or(""), "the last branch"));
+  VARVE_ASSIGN_OR_RETURN(const SnapshotCounters main,
+                         ReadCounters(commit->base_state(), commit->last_snapshot()));
+  const SnapshotCounters retired = {taken->schema_version(), taken->next_catalog_id(),
+                                    taken->next_file_id()};
+  const int64_t reserved = kRangeOfIds / 2 + std::max({HighestOf(last), HighestOf(main),
+                                                       HighestOf(source), HighestOf(retired)});
+  taken->MergeFrom(AllCountersAt(reserved));
+  const int64_t start = HighestOf({RaisedAbove(reserved, source.schema_version),
+                                   RaisedAbove(reserved, source.next_catalog_id),
+                                   RaisedAbove(reserved, source.next_file_id)});
+  commit->PutDefault(std::string(kLastRangeKey), AllCountersAt(start).SerializeAsString());
+  return absl::OkStatus();
 }
 
 // The own keys of a ref, without their prefix.
@@ -98,7 +142,7 @@ absl::Status RaiseCounters(const proto::RetiredCounters& retired, const Ref& ref
     const size_t column = *snapshots->columns.Find(name);
     const Datum& value = row->values[column];
     if (highest == 0 || value.is_null() || value.int64_value() > highest) return;
-    row->values.Set(column, Datum::Int64(highest + 1));
+    row->values.Set(column, Datum::Int64(RaisedAbove(highest, value.int64_value())));
     is_raised = true;
   };
   raise("schema_version", retired.schema_version());
@@ -184,6 +228,10 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
   const bool is_past = ref->snapshot < at_fork.last_snapshot();
   VARVE_ASSIGN_OR_RETURN(const std::string loss, ReadSkippedLoss(*from));
   const bool follows_skip = !is_past && (taken.ByteSizeLong() == 0 || taken.skipped_loss() == loss);
+  if (!ref->is_tag) {
+    VARVE_ASSIGN_OR_RETURN(const SnapshotCounters source, ReadCounters(from, ref->snapshot));
+    VARVE_RETURN_IF_ERROR(TakeRangeOfIds(source, commit, &taken));
+  }
   if (is_past) taken.set_snapshot(std::max(taken.snapshot(), at_fork.last_snapshot()));
   OwnKeys keys;
   VARVE_RETURN_IF_ERROR(Inherit(at_fork, FirstHeadOf(*ref, taken), commit, ref, &keys));
@@ -198,14 +246,10 @@ absl::Status StartRef(const Catalog& main, const std::shared_ptr<const CatalogSt
     if (ref->is_tag && ref->ancestry.inherited.empty()) {
       ref->merge_obstacle = "it starts from a past snapshot";  // earlier releases pass that on
     }
-    // A file's id tells whether it is the branch's own, and the change feed has later snapshots.
-    VARVE_ASSIGN_OR_RETURN(const SnapshotCounters used, ReadCounters(base, base->last_snapshot));
-    if (!ref->is_tag) {
-      taken.set_next_file_id(std::max(taken.next_file_id(), used.next_file_id));
-      if (ref->shared == ref->snapshot) {
-        taken.set_snapshot(std::max(taken.snapshot(), base->last_snapshot));
-        ref->start = FirstHeadOf(*ref, taken);
-      }
+    // The change feed has later snapshots.
+    if (!ref->is_tag && ref->shared == ref->snapshot) {
+      taken.set_snapshot(std::max(taken.snapshot(), base->last_snapshot));
+      ref->start = FirstHeadOf(*ref, taken);
     }
   }
   // The ref has written nothing yet, so the state that it starts from is its own.

@@ -1,10 +1,13 @@
 // The rows that a ref starts with, beyond those of main.
 //
 // DuckDB caches definitions by schema version and statistics by next file id. A client that stays
-// attached while its branch is replaced would take the old branch's for the new one's. So the
-// counters that a branch gave out are *retired* with its name, and a later ref of that name starts
-// above them: its copy of the fork's snapshot has raised counters. A merge takes that jump out.
-// Snapshot numbers are retired too, so that one never names commits of two branches.
+// attached while its branch is replaced would take the old branch's for the new one's, or for what
+// main has made meanwhile. So each branch takes its ids from a range of its own, far above main's:
+// its copy of the fork's snapshot has raised counters. A merge takes that jump out.
+//
+// The counters that a branch has reached are also *retired* with its name, and a later ref of that
+// name starts above them. That includes snapshot numbers, which have no ranges, so that one never
+// names commits of two branches.
 //
 // Thread-safety: free functions; they need main's commit lock.
 #pragma once
@@ -21,6 +24,10 @@
 #include "catalog/snapshot_counters.h"
 
 namespace varve {
+
+// The counters of a branch begin a multiple of this above those of its source. For example, if the
+// next table of main would get the id 7, that of the lake's first branch gets 1,000,000,007.
+inline constexpr int64_t kRangeOfIds = 1'000'000'000;
 
 // Ends the name of a branch's successor, until that takes its place (lifecycle.h).
 inline constexpr std::string_view kSuccessorSuffix = "~update";

@@ -1,5 +1,7 @@
 #include "refs/merge/shifts.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -8,6 +10,8 @@
 #include "base/strings.h"
 #include "catalog/changes_made.h"
 #include "catalog/snapshot_counters.h"
+#include "lake/inspect/snapshot_search.h"
+#include "refs/ref_start.h"
 #include "relations/row_reader.h"
 
 namespace varve {
@@ -18,12 +22,37 @@ Shift ShiftBetween(int64_t start, int64_t main) {
   return start < 0 || main < 0 ? Shift() : Shift{.first = start, .by = main - start};
 }
 
+// The same for a `column` of ducklake_snapshot, without the whole ranges that the branch skips.
+absl::StatusOr<Shift> ShiftOfCounter(int64_t start, int64_t main, const MergeSides& sides,
+                                     std::string_view column) {
+  Shift shift = ShiftBetween(start, main);
+  if (start < 0 || main < 0) return shift;
+  int64_t previous = start;
+  int64_t by = shift.by;
+  VARVE_RETURN_IF_ERROR(ForEachRow(
+      sides.branch, kSnapshot, {column}, FromSnapshot(kSnapshot, sides.fork.last_snapshot() + 1),
+      [&](const RowReader& row) {
+        const int64_t counter = std::max(previous, row.IntOrNull(0).value_or(previous));
+        const int64_t skipped = (counter - previous) / kRangeOfIds * kRangeOfIds;
+        by -= skipped;
+        if (skipped > 0) shift.by_after_jump[previous + skipped] = by;
+        previous = counter;
+      }));
+  return shift;
+}
+
 void ShiftCell(const Shift& shift, std::optional<size_t> column, Row* row) {
-  if (shift.by == 0 || !column.has_value() || (*row)[*column].is_null()) return;
+  if (!shift.moves() || !column.has_value() || (*row)[*column].is_null()) return;
   row->Set(*column, Datum::Int64(shift((*row)[*column].int64_value())));
 }
 
 }  // namespace
+
+int64_t Shift::operator()(int64_t value) const {
+  if (value < first) return value;
+  const auto later = by_after_jump.upper_bound(value);
+  return value + (later == by_after_jump.begin() ? by : std::prev(later)->second);
+}
 
 std::optional<Counter> CounterOfColumn(std::string_view column) {
   static const auto& counters = *new absl::flat_hash_map<std::string_view, Counter>([] {
@@ -63,13 +92,20 @@ absl::StatusOr<Shifts> Shifts::Read(const MergeSides& sides, const BranchChanges
   VARVE_ASSIGN_OR_RETURN(const SnapshotCounters main, ReadCounters(sides.main.state(), head));
   Shifts shifts;
   shifts.twins_ = sides.twins;
-  shifts.counters_ = {
-      {Counter::kNone, Shift()},
-      {Counter::kSnapshot, {.first = static_cast<int64_t>(fork + 1), .by = sides.snapshot_shift()}},
-      // Also the start's own version moves: clients crash if the version falls.
-      {Counter::kSchemaVersion, ShiftBetween(start.schema_version, main.schema_version)},
-      {Counter::kCatalogId, ShiftBetween(start.next_catalog_id, main.next_catalog_id)},
-      {Counter::kFileId, ShiftBetween(start.next_file_id, main.next_file_id)}};
+  std::map<Counter, Shift>& counters = shifts.counters_;
+  counters = {{Counter::kNone, Shift()},
+              {Counter::kSnapshot,
+               {.first = static_cast<int64_t>(fork + 1), .by = sides.snapshot_shift()}}};
+  // Also the start's own version moves: clients crash if the version falls.
+  VARVE_ASSIGN_OR_RETURN(
+      counters[Counter::kSchemaVersion],
+      ShiftOfCounter(start.schema_version, main.schema_version, sides, "schema_version"));
+  VARVE_ASSIGN_OR_RETURN(
+      counters[Counter::kCatalogId],
+      ShiftOfCounter(start.next_catalog_id, main.next_catalog_id, sides, "next_catalog_id"));
+  VARVE_ASSIGN_OR_RETURN(
+      counters[Counter::kFileId],
+      ShiftOfCounter(start.next_file_id, main.next_file_id, sides, "next_file_id"));
   const ChangedRelation& stats = changes.Of(kTableStats);
   for (const ChangedVersion& version : stats.versions) {
     const int64_t table = stats.OwnerOf(version.row()).value_or(-1);
@@ -105,7 +141,7 @@ Shift Shifts::OfSchemaVersion(int64_t table, int64_t schema_version) const {
   return shared_versions_.contains({table, schema_version}) ? Shift() : Of(Counter::kSchemaVersion);
 }
 
-Shift Shifts::Of(Counter counter) const {
+const Shift& Shifts::Of(Counter counter) const {
   return counters_.at(counter);
 }
 
@@ -174,7 +210,7 @@ absl::Status Shifts::ApplyToBuiltin(const ChangedRelation& relation, Row* row) c
       row->SetBytes(*schema.columns.Find("table_name"), NameOf(*name));
     }
   } else if (schema.id == kSnapshotChanges &&
-             (Of(Counter::kCatalogId).by != 0 || !twins_.empty())) {
+             (Of(Counter::kCatalogId).moves() || !twins_.empty())) {
     VARVE_ASSIGN_OR_RETURN(const std::string text,
                            ApplyToChangesMade(relation.Text(*row, "changes_made")));
     if (!text.empty()) row->SetBytes(*schema.columns.Find("changes_made"), text);

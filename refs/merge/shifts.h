@@ -1,6 +1,7 @@
 // Renumbers the rows of a branch as if it had begun at main's head: every number that it has taken
 // from a counter moves by as much as main's counter is ahead of the branch's start. The start may
-// be above main's counter (ref_start.h), so a shift can be negative.
+// be above main's counter (ref_start.h), so a shift can be negative. The counters of a stacked
+// branch jump again where it has left its source, and that jump is taken out too.
 //
 // Thread-safety: immutable once read.
 #pragma once
@@ -30,8 +31,11 @@ absl::StatusOr<int64_t> ReadNextRowId(const ReadView& view, int64_t table);
 struct Shift {
   int64_t first = 0;  // the first value that is the branch's
   int64_t by = 0;
+  // From each of these values on, which follow jumps, another amount replaces `by`.
+  std::map<int64_t, int64_t> by_after_jump;
 
-  int64_t operator()(int64_t value) const { return value < first ? value : value + by; }
+  bool moves() const { return by != 0 || !by_after_jump.empty(); }
+  int64_t operator()(int64_t value) const;
 };
 
 class Shifts {
@@ -39,7 +43,7 @@ class Shifts {
   static absl::StatusOr<Shifts> Read(const MergeSides& sides, const BranchChanges& changes);
 
   // Requires: not kRowId.
-  Shift Of(Counter counter) const;
+  const Shift& Of(Counter counter) const;
   Shift OfRowIds(int64_t table) const;
   // Of an object or a layout, once it is merged. nullopt: main has dropped its twin.
   std::optional<int64_t> IdOf(int64_t id) const;

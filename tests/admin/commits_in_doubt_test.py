@@ -233,7 +233,7 @@ class LostAnswerTest(DoubtTest):
         self.start()
         self.must("branch", "create", "load", self.catalog)
         self.abandon()
-        for command in RESTORE, ("merge", "load"):
+        for command in RESTORE, (*RESTORE, "--dry-run"), ("merge", "load"), ("heal",), ("migrate", "--to=1.1"):
             self.assertIn(f"run 'varve retract {DOUBTFUL}' first", varve(*command, self.catalog).stderr)
 
     def test_a_restore_is_the_repair_if_no_retraction_is_possible(self):
@@ -241,11 +241,18 @@ class LostAnswerTest(DoubtTest):
         self.abandon()
         self.commit(DEPENDENT).close()
         self.await_true(self.advice)
+        self.assertIn(f"'varve restore TABLE --to={DOUBTFUL - 1}'", varve("retract", DOUBTFUL, self.catalog).stderr)
         self.must(*RESTORE, self.catalog)
         self.assertEqual(self.live_files(), [20])
         self.must("abandoned", self.catalog)
         self.must("branch", "create", "new", self.catalog)
         self.await_true(lambda: not self.advice())
+
+    def test_a_retraction_after_a_restore_says_that_nothing_is_left_to_do(self):
+        self.start()
+        self.commit(INSERT).close()
+        self.must(*RESTORE, self.catalog)
+        self.assertIn("nothing is left to do", varve("retract", DOUBTFUL, self.catalog).stderr)
 
     def test_a_guard_that_only_logs_refuses_nothing(self):
         self.start("--guard=log")
@@ -522,6 +529,7 @@ class BranchTest(DoubtTest):
 
     def test_a_merge_is_never_abandoned(self):
         self.start_branch()
+        self.server.leave_range_of_ids("load")
         self.commit(INSERT).close()
         self.must("merge", "load", self.catalog)
         self.database = "lake"

@@ -76,6 +76,7 @@ class CommitterTest(RefTest):
     def test_a_merge_keeps_the_committers_of_the_branch_under_their_new_ids(self):
         server = self.start()
         self.call(server, "CALL varve.create_branch('b')")
+        server.leave_range_of_ids("b")
         commit(server, "ana", insert(1))
         before = {0: None, 1: ANA, 2: BEN}
         self.assertEqual(self.committers(server, "b"), before)

@@ -68,6 +68,14 @@ class Server:
                 return error.pgcode
             return cursor.fetchall() if cursor.description else []
 
+    def leave_range_of_ids(self, branch):
+        """Gives a new branch the counters of main, as release 0.5 did, for statements whose ids are constants."""
+        lowered = ", ".join(f"{counter} = {counter} % 1000000000"
+                            for counter in ("schema_version", "next_catalog_id", "next_file_id"))
+        outcome = self.sql(f"BEGIN; SET LOCAL varve.guard = off; UPDATE ducklake_snapshot SET {lowered}; COMMIT",
+                           lake=f"lake@{branch}")
+        assert outcome == [], outcome
+
     def metrics(self):
         with contextlib.closing(http.client.HTTPConnection(self.http)) as connection:
             connection.request("GET", "/metrics")

@@ -236,6 +236,7 @@ class GuardTest(LakeTest):
     def test_a_merged_branch_is_a_rival_like_any_other(self):
         self.start()
         self.server.sql("CALL varve.create_branch('b')")
+        self.server.leave_range_of_ids("b")
         for snapshot, change in enumerate((delete_inline(21), insert()), BASE + 1):
             self.assertEqual(self.server.sql(change.at(snapshot), lake="lake@b"), [])
         self.must("merge", "b", self.catalog)

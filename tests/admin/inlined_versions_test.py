@@ -56,6 +56,7 @@ class InlinedVersionsTest(GuardedLakeTest):
 
     def merge(self, sql, guard="refuse"):
         self.must("branch", "create", "b", self.catalog)
+        self.server.leave_range_of_ids("b")
         self.assertEqual(self.server.sql(f"BEGIN; SET LOCAL varve.guard = {guard}; {sql} COMMIT", lake="lake@b"), [])
         self.assertIsNone(self.commit(other_ddl(7)))
         self.must("merge", "b", self.catalog)

@@ -117,6 +117,7 @@ class ConfinementTest(RefTest):
             self.assertEqual(self.server.api("lake/user_add", body)[0], 400, database)
 
     def test_a_grant_on_a_table_does_not_follow_its_id(self):
+        self.server.leave_range_of_ids("ci/1")
         self.admin(create_table("of_main"))
         self.admin(create_table("of_branch"), "ci/1")
         last_id = "SELECT max(table_id) FROM current.ducklake_table"

@@ -136,6 +136,10 @@ class ServiceTest(CloudTest):
         connection = psycopg2.connect(host="127.0.0.1", port=self.port, user="postgres", dbname="lake@load")
         self.addCleanup(connection.close)
         with connection:
+            # The statements have constant ids, so the branch must leave its own range.
+            connection.cursor().execute("SET LOCAL varve.guard = off; UPDATE ducklake_snapshot SET schema_version = 0,"
+                                        "next_catalog_id = 1, next_file_id = 0")
+        with connection:
             connection.cursor().execute(TABLE_WITH_FILE)
         for words in ["merge", "load", "--dry-run"], ["merge", "load"]:
             self.assertIn("s3://bucket/data/main/t/0.parquet is not in storage",

@@ -22,6 +22,7 @@
 #include "store/refs/ref_batches.h"
 #include "tests/catalog/support/catalog_fixture.h"
 #include "tests/catalog/support/random_changes.h"
+#include "tests/catalog/support/range_of_ids.h"
 #include "tests/catalog/support/scan_answers.h"
 #include "tests/seed.h"
 
@@ -144,12 +145,13 @@ TEST_F(RefIsolationTest, EveryBranchReadsAsItsOwnHistoryWhateverMainDoes) {
       CloseIdleRefs(*catalog_, absl::ZeroDuration());
     } else if (branch == branches.end()) {
       Create({.name = name});
+      ASSERT_EQ(LeaveRangeOfIds(*catalog_, Open(name).get()), absl::OkStatus());
       branches.emplace(name, main);
       main.Below(2);  // their histories part
     } else if (choice < 25) {
       Drop(name);
       branches.erase(branch);
-      number = kSteps + step;  // a name that is used again would start with other counters
+      number = kSteps + step;  // a name that is used again would start with other snapshot ids
     } else if (choice < 35) {
       ASSERT_EQ(Open(name)->Apply(branch->second.Next()), absl::OkStatus());
     } else {

@@ -52,7 +52,7 @@ function dropBranch(name) {
 function updateBranch(name) {
   return confirmAction({title: `Update branch ${name}`, label: 'Update branch',
     describe: async () => [make('p', {}, 'Its changes are put on top of main as it is now, and get new snapshot ' +
-      'numbers. Its clients must attach again.')],
+      'numbers.')],
     run: () => onMain('branch_update', {name})});
 }
 
