@@ -18,7 +18,7 @@ class BranchFailoverTest(SharedLogTest):
     def start(self):
         """Returns a follower of a lake whose main and branch `load` have diverged. Its writer has stopped."""
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
-        writer = self.serve("writer")
+        writer = self.serve("writer", "--catalog-only")
         self.on(writer, "main", "CREATE TABLE lake.t AS SELECT range AS i FROM range(100)")
         varve("branch", "create", "load", writer.flag)
         self.on(writer, "load", "INSERT INTO lake.t FROM range(100, 200)")
@@ -35,7 +35,7 @@ class BranchFailoverTest(SharedLogTest):
         for failpoint in "commit/after_write", None:  # before the store has the commit, and after the answer
             with self.subTest(failpoint):
                 follower = self.start()
-                # Otherwise the server's first commit would be its own, which notes its progress in the data path.
+                # A server that uses the storage, or has used it, would make the first commit by itself.
                 writer = self.serve("writer", "--catalog-only", failpoint=failpoint)
                 if failpoint:
                     self.assertRaises(CommandError, varve, *command, writer.flag)
