@@ -301,8 +301,9 @@ std::vector<Operation> MergeOperations() {
                     .summary = "publish a branch on main, and drop it",
                     .details = R"(
 Adds the branch's snapshots behind main's in one commit, so readers see all tables
-change at once. Changes to different rows of a table combine. If there are
-conflicts, the merge names them all and changes nothing.
+change at once. A table that both sides have changed is a conflict; with
+--strict=false, changes to different rows of it combine. If there are conflicts,
+the merge names them all and changes nothing.
 Exit code 1 of a dry run: there are conflicts.)"},
            .on_ref = OnRef::kRunsOnMain,
            .publishes = true},

@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "catalog/catalog_state.h"
 #include "catalog/commit_view.h"
+#include "catalog/lake_version.h"
 #include "catalog/retained_cache.h"
 #include "lake/flushed_deletes.h"
 #include "lake/table_statistics.h"
@@ -98,6 +99,15 @@ std::string ObstacleOfKeys(const std::vector<proto::FoldPartitionKey>& keys,
     }
   }
   return "";
+}
+
+// DuckDB 1.5 reads an inlined time_ns, but fails on a table that has one in a file.
+absl::StatusOr<std::string> ObstacleOfFirstFile(const ReadView& view, const InlinedRows& inlined) {
+  const auto column = std::ranges::find(inlined.columns, "time_ns", &ShapeColumn::type);
+  if (column == inlined.columns.end()) return "";
+  VARVE_ASSIGN_OR_RETURN(const std::string version, LakeVersion(view));
+  if (!IsOpenToDuckDb15(version)) return "";
+  return StrCat("DuckDB 1.5 cannot read the time_ns ", column->name, " from a file");
 }
 
 // Cuts the files into jobs like `model`, the oldest first.
@@ -307,7 +317,9 @@ absl::StatusOr<TableHealth> FoldPlanner::Survey(const TableName& table) const {
   for (const InlinedRows& inlined : all_inlined) {
     // Older rows stay outside the partitions, as older files do.
     const bool is_split = partitioning.has_value() && partitioning->begin <= inlined.first;
+    VARVE_ASSIGN_OR_RETURN(const std::string of_first_file, ObstacleOfFirstFile(view_, inlined));
     if (skips(inlined.columns.empty() ? "inlined rows whose columns are not known" : "") ||
+        skips(health.files == 0 ? of_first_file : "") ||
         skips(is_split ? ObstacleOfKeys(partitioning->keys, inlined.columns) : "") ||
         skips(reason_for(inlined.relation->name))) {
       continue;

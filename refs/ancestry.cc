@@ -107,7 +107,8 @@ Ref RelativeAfterMerge(const Ref& merged, const TakenPart& part, Ref relative) {
       (part.first_change == merged.start + 1 ? merged.ancestry.squashed : 0);
   if (!common.has_value() ||
       (*common > ancestry.skipped - ancestry.squashed && *common >= first_taken)) {
-    relative.merge_obstacle = StrCat("it has snapshots of ", merged.Label(), ", which was merged");
+    relative.merge_obstacle = StrCat("an update has squashed the snapshots that it shares with ",
+                                     merged.Label(), ", which was merged");
   }
   return relative;
 }

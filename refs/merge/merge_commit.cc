@@ -111,7 +111,7 @@ std::string SelectionText(const MergeSelection& selection) {
 
 absl::Status CheckMergeable(const MergeSides& sides, std::string_view verb) {
   std::string obstacle = sides.ref->merge_obstacle;
-  if (!obstacle.empty()) StrAppend(&obstacle, "; copy its rows to a new branch");
+  if (!obstacle.empty()) StrAppend(&obstacle, "; make its changes again on a new branch");
   if (sides.main.state()->draft_reach.has_value() ||
       sides.branch.state()->draft_reach.has_value()) {
     obstacle = "a client has committed rows without their snapshot";

@@ -52,7 +52,7 @@ def quoted(text):
     return "NULL" if text is None else "'" + text.replace("'", "''") + "'"
 
 
-class TypesTest(MaintenanceTest):
+class TablesOfOneType(MaintenanceTest):
     def create(self, name, kind, declared):
         """A table with the column v. Returns its id and its inlined table."""
         client = self.client
@@ -83,6 +83,19 @@ class TypesTest(MaintenanceTest):
             self.client.add("data_file", next(self.client.file_ids), table, self.client.snapshot, None, None,
                             "first.parquet", True, "parquet", count, 9, 1, 0, None, None, None, None)
 
+
+class DuckLake10Test(TablesOfOneType):
+    ducklake_version = "1.0"
+
+    def test_a_time_ns_gets_no_first_file_that_duckdb_15_could_not_read(self):
+        self.inline(*self.create("nanoseconds", "time_ns", "varchar"), ["01:02:03.123456789"])
+        self.apply()
+        self.assertEqual(self.client.query("SELECT files, inlined_rows, skipped FROM varve.table_health"
+                                           " WHERE table_name LIKE '%nanoseconds'"),
+                         [(0, 1, "DuckDB 1.5 cannot read the time_ns v from a file")])
+
+
+class TypesTest(TablesOfOneType):
     def test_values_stay_as_they_are(self):
         expected = {}
         for number, (kind, (duckdb, declared, values)) in enumerate(TYPES.items()):
