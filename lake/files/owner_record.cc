@@ -222,9 +222,15 @@ absl::Status OwnerRecordFile::NoteClones(const Catalog& main, const OwnerRecord&
 absl::Status OwnerRecordFile::CheckKnowsClones(const Catalog& main,
                                                const OwnerRecord& owner) const {
   const std::string path = path_ + kClonesSuffix;
-  VARVE_ASSIGN_OR_RETURN(const OwnerRecords listed, ReadRecordFile(folder_.get(), path));
+  const absl::StatusOr<OwnerRecords> listed = ReadRecordFile(folder_.get(), path);
+  if (absl::IsDataLoss(listed.status())) {
+    return absl::DataLossError(
+        StrCat("the list of clones '", path,
+               "' is malformed; delete it if no clone is newer than this catalog"));
+  }
+  VARVE_RETURN_IF_ERROR(listed.status());
   const std::shared_ptr<const RefSet> refs = main.LatestState()->refs;
-  for (const OwnerRecord& clone : listed) {
+  for (const OwnerRecord& clone : *listed) {
     const auto tag = refs->find(clone.id);
     if (clone.lake != owner.lake ||
         (tag != refs->end() && absl::ToUnixMicros(tag->second->created) == clone.time)) {

@@ -75,6 +75,7 @@ class SeveralLakesTest(unittest.TestCase):
     def run_as(self, server, is_released):
         server.stop()
         server.flags = self.flags if is_released else (*self.flags, "--close-after=1s")
+        server.CREATION = [] if is_released else Server.CREATION  # release 0.4 needs no flag for that
         with mock.patch.dict(os.environ, {"VARVE": str(released_program(RELEASE_0_4))} if is_released else {}):
             server.start()
 
