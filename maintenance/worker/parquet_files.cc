@@ -25,6 +25,9 @@ struct SchemaNode {
   ParquetField field;
   int64_t children = 0;
   bool is_repeated = false;
+  std::string annotation;  // the converted type
+
+  bool is_list_or_map() const { return annotation == "LIST" || annotation == "MAP"; }
 };
 
 // Unlike those of a struct, its fields have no ids, and differ from file to file.
@@ -33,23 +36,27 @@ bool IsVariant(const ParquetField& field) {
          field.fields[0].name == "metadata" && field.fields[1].name == "value";
 }
 
-// Leaves out the repeated group between a list or map and its fields.
-void TakeFields(int64_t count, std::span<SchemaNode>* nodes, std::vector<ParquetField>* fields) {
-  for (; count > 0 && !nodes->empty(); --count) {
-    SchemaNode& node = nodes->front();
+// Takes the children of `parent` from the front of `nodes`, and nests them as DuckDB's reader does:
+// a repeated node is a collection, and a group that only wraps a collection or its element is left
+// out. So the older lists of one and two levels get the shape of those with three.
+std::vector<ParquetField> TakeFields(const SchemaNode& parent, std::span<SchemaNode>* nodes) {
+  std::vector<ParquetField> fields;
+  while (std::ssize(fields) < parent.children && !nodes->empty()) {
+    const SchemaNode& node = nodes->front();
     *nodes = nodes->subspan(1);
-    if (node.is_repeated && node.children > 0 && node.field.id < 0) {
-      TakeFields(node.children, nodes, fields);
-    } else {
-      node.field.is_collection =
-          node.children == 1 && !nodes->empty() && nodes->front().is_repeated;
-      TakeFields(node.children, nodes, &node.field.fields);
-      if (IsVariant(node.field))
-        node.field = {
-            .id = node.field.id, .name = node.field.name, .type = std::string(kVariantType)};
-      fields->push_back(std::move(node.field));
-    }
+    const int64_t id = node.field.id;
+    const std::string& name = node.field.name;
+    ParquetField& field = fields.emplace_back(node.field);
+    field.fields = TakeFields(node, nodes);
+    const bool is_wrapper = field.fields.size() == 1 && (node.is_repeated || node.is_list_or_map());
+    if (is_wrapper) field = ParquetField(std::move(field.fields.front()));
+    if (IsVariant(field)) field = {.id = id, .name = name, .type = std::string(kVariantType)};
+    if (node.is_repeated && parent.annotation != "MAP") field = {.fields = {std::move(field)}};
+    field.is_collection |= node.is_repeated;
+    field.id = id;
+    field.name = name;
   }
+  return fields;
 }
 
 FieldValues ValuesOfColumn(const ParquetField& column, const std::string& file) {
@@ -218,9 +225,10 @@ absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const 
   int64_t leaves = 0;
   VARVE_RETURN_IF_ERROR(duckdb->Query(
       StrCat("SELECT coalesce(field_id, -1)::BIGINT, name, CASE WHEN type IS NULL THEN '' "
-             "WHEN starts_with(logical_type, 'Geometry') THEN 'GEOMETRY' ELSE duckdb_type END, "
-             "coalesce(num_children, 0)::BIGINT, (repetition_type = 'REPEATED')::BIGINT "
-             "FROM parquet_schema(",
+             "WHEN starts_with(logical_type, 'Geometry') THEN 'GEOMETRY' "
+             "ELSE rtrim(duckdb_type, '[]') END, "  // DuckDB 2.0 calls a repeated leaf a list
+             "coalesce(num_children, 0)::BIGINT, (repetition_type = 'REPEATED')::BIGINT, "
+             "coalesce(converted_type, '') FROM parquet_schema(",
              QuoteSqlString(file), ")"),
       [&](std::span<const SourceValue> row) {
         nodes.push_back({.field = {.id = row[0].integer,
@@ -228,13 +236,14 @@ absl::StatusOr<ParquetLayout> ReadParquetLayout(DuckDbConnection* duckdb, const 
                                    .type = std::string(row[2].text),
                                    .leaf = row[3].integer == 0 ? leaves++ : -1},
                          .children = row[3].integer,
-                         .is_repeated = row[4].integer != 0});
+                         .is_repeated = row[4].integer != 0,
+                         .annotation = std::string(row[5].text)});
         layout.schema_hash = absl::HashOf(layout.schema_hash, row[1].text, row[2].text);
         return absl::OkStatus();
       }));
   if (nodes.empty()) return absl::FailedPreconditionError("it has no schema");
   std::span<SchemaNode> below_root = std::span(nodes).subspan(1);
-  TakeFields(nodes.front().children, &below_root, &layout.columns);
+  layout.columns = TakeFields(nodes.front(), &below_root);
   for (ParquetField& column : layout.columns) {
     VARVE_RETURN_IF_ERROR(AddCoordinateSystems(duckdb, file, &column));
   }

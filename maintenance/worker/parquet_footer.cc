@@ -93,20 +93,34 @@ absl::StatusOr<Leaf> LeafOf(ThriftValue* element, std::span<const int64_t> path)
   return leaf;
 }
 
+// Appends the repetition type of `child`. An older list lacks its annotated group, its element or
+// both, which are then added as required nodes. So every list has the three levels of the standard.
+void ExtendPath(ThriftValue* parent, ThriftValue* child, std::vector<int64_t>* path) {
+  const int64_t repetition = child->Integer(kRepetitionType).value_or(kRequired);
+  const bool is_repeated = repetition == kRepeated;
+  const bool is_in_map = parent->Integer(kConvertedType) == kConvertedMap;
+  const bool is_in_list = parent->Integer(kConvertedType) == kConvertedList &&
+                          parent->Integer(kRepetitionType) != kRepeated;
+  if (is_repeated && !is_in_map && !is_in_list) path->push_back(kRequired);
+  path->push_back(repetition);
+  if (is_repeated && !is_in_map && child->Integer(kChildCount) != 1) path->push_back(kRequired);
+}
+
 // Takes the children of `parent` from the front of `elements`, which lists the tree in preorder.
 absl::Status TakeLeaves(ThriftValue* parent, std::span<ThriftValue>* elements,
                         std::vector<int64_t>* path, std::vector<Leaf>* leaves) {
   for (int64_t left = parent->Integer(kChildCount).value_or(0); left > 0; --left) {
-    if (elements->empty() || path->size() == kDeepestPath) return Corrupt("schema");
+    if (elements->empty() || path->size() >= kDeepestPath) return Corrupt("schema");
     ThriftValue* const child = &elements->front();
     *elements = elements->subspan(1);
-    path->push_back(child->Integer(kRepetitionType).value_or(kRequired));
+    const size_t depth = path->size();
+    ExtendPath(parent, child, path);
     if (child->Integer(kChildCount).value_or(0) > 0) {
       VARVE_RETURN_IF_ERROR(TakeLeaves(child, elements, path, leaves));
     } else {
       VARVE_ASSIGN_OR_RETURN(leaves->emplace_back(), LeafOf(child, *path));
     }
-    path->pop_back();
+    path->resize(depth);
   }
   return absl::OkStatus();
 }

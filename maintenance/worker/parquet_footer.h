@@ -26,7 +26,7 @@ struct Leaf {
   std::string type;
   uint32_t most_repetition = 0;
   // By definition level: how many nodes of its path exist. Unlike the level, this does not depend
-  // on which of them are required.
+  // on which of them are required, or on how many levels its lists have in the file.
   std::vector<uint32_t> depths;
 };
 

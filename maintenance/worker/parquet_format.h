@@ -37,6 +37,7 @@ enum SchemaField : uint8_t {
   kFieldId = 9,
   kLogicalType = 10,
 };
+enum ConvertedType : uint8_t { kConvertedMap = 1, kConvertedList = 3 };
 enum RepetitionType : uint8_t { kRequired, kOptional, kRepeated };
 enum RowGroupField : uint8_t { kChunks = 1, kGroupRows = 3, kGroupOffset = 5, kGroupBytes = 6 };
 enum ChunkField : uint8_t { kChunkMetadata = 3, kFirstOfPageIndex = 4, kLastOfPageIndex = 7 };

@@ -4,6 +4,7 @@ import re
 import unittest
 
 from harness import DefaultServer
+from older_lists import LAYOUTS, write_parquet
 
 
 class AddedFilesTest(unittest.TestCase):
@@ -29,6 +30,23 @@ class AddedFilesTest(unittest.TestCase):
         self.server.varve("maintenance", "apply")
         self.assertEqual(self.duck.sql(query), before)
         self.assertEqual(self.duck.sql("SELECT count(DISTINCT filename) FROM t"), [(1,)])
+
+    def test_lists_of_older_layouts_are_folded_and_erased(self):
+        for name, layout in LAYOUTS.items():
+            with self.subTest(name):
+                self.duck.sql(f"CREATE OR REPLACE TABLE t (c {layout.type})")
+                for copy in "a", "b":
+                    write_parquet(self.folder / f"{name}-{copy}.parquet", layout)
+                self.add(f"{name}-*.parquet")
+                query = "SELECT c::TEXT FROM t ORDER BY rowid"
+                rows = [(row,) for row in layout.rows * 2]
+                self.assertEqual(self.duck.sql(query), rows)
+                self.duck.sql("DELETE FROM t WHERE rowid = 0")
+                self.server.varve("erase", "t", "--expire")
+                self.server.varve("maintenance", "apply")
+                self.assertEqual(self.duck.sql(query), rows[1:])
+                ((file,),) = self.duck.sql("SELECT DISTINCT filename FROM t")
+                self.assertRegex(file, "/ducklake-[^/]*$")
 
     def test_a_fold_joins_no_files_of_different_months(self):
         self.duck.sql(f"""CREATE TABLE t (ts TIMESTAMP);
