@@ -100,10 +100,10 @@ varve_precompiled(varve_catalog_test_headers PROTOS ${catalog_protos}
   HEADERS ${catalog_headers} <gmock/gmock.h> <gtest/gtest.h>)
 # Tests from catalog/ upwards spend their time in the libraries; to optimise them as well would double what they
 # take to compile. (Those below test templates, which are compiled with them.)
-target_compile_options(varve_catalog_test_headers PRIVATE $<$<CONFIG:Release>:-O0>)
+target_compile_options(varve_catalog_test_headers PRIVATE -O0)
 function(varve_compile_as_tests target)
   target_precompile_headers(${target} REUSE_FROM varve_catalog_test_headers)
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O0>)
+  target_compile_options(${target} PRIVATE -O0)
 endfunction()
 
 # These have a name that another file of their folder uses too.
