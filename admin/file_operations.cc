@@ -104,7 +104,8 @@ counts for each of its holders. FILE is a path or its last parts.)"}},
        .help = {.summary = "make this catalog the one that deletes the lake's files", .details = R"(
 An import, a restored backup, a recovery and a copy delete no file until they adopt the
 lake. The former owner then deletes no file any more.
-Run it once no other catalog needs the files.)"}},
+Run it once no other catalog needs the files. It is refused while the lake has a clone
+whose tag this catalog lacks, as an import or an older backup does.)"}},
   };
 }
 

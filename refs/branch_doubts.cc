@@ -115,7 +115,7 @@ absl::Status AskForRetraction(const Catalog& catalog, std::string_view doing,
       StrCat("cannot ", doing, ": the files of snapshot ", abandoned,
              " are gone, and that would prevent the repair; run 'varve retract ", abandoned,
              ref == nullptr ? "" : StrCat(" --ref=", ref->name),
-             "' first, which repairs the lake or says what else does"));
+             "' first. If a retraction is not possible, that command explains how to restore"));
 }
 
 }  // namespace

@@ -29,7 +29,8 @@ namespace {
 constexpr uint64_t kLongestOwnerRecord = 64 << 10;
 constexpr const char* kCopiesSuffix = ".copies";
 constexpr const char* kClonesSuffix = ".clones";
-constexpr size_t kMostNotedCopies = 50;  // any one keeps other lakes off
+// Any one copy keeps other lakes off, and a backup that lacks a clone's tag lacks the newest too.
+constexpr size_t kMostNotedRecords = 50;
 constexpr int kMostPredecessors = 5;
 
 using OwnerRecords = std::vector<OwnerRecord>;
@@ -121,8 +122,8 @@ absl::Status EditRecords(DataFolder* folder, const std::string& path,
   if (!absl::IsDataLoss(before.status())) VARVE_RETURN_IF_ERROR(before.status());
   OwnerRecords records = before.value_or(OwnerRecords());
   edit(&records);
-  if (records.size() > kMostNotedCopies) {
-    records.erase(records.begin(), records.end() - kMostNotedCopies);
+  if (records.size() > kMostNotedRecords) {
+    records.erase(records.begin(), records.end() - kMostNotedRecords);
   }
   if (before.ok() && TextOfRecords(*before) == TextOfRecords(records)) return absl::OkStatus();
   return records.empty() ? folder->Remove(path) : folder->Put(path, TextOfRecords(records));
@@ -220,7 +221,7 @@ absl::Status OwnerRecordFile::NoteClones(const Catalog& main, const OwnerRecord&
 }
 
 absl::Status OwnerRecordFile::CheckKnowsClones(const Catalog& main,
-                                               const OwnerRecord& owner) const {
+                                               const std::optional<OwnerRecord>& owner) const {
   const std::string path = path_ + kClonesSuffix;
   const absl::StatusOr<OwnerRecords> listed = ReadRecordFile(folder_.get(), path);
   if (absl::IsDataLoss(listed.status())) {
@@ -229,13 +230,12 @@ absl::Status OwnerRecordFile::CheckKnowsClones(const Catalog& main,
                "' is malformed; delete it if no clone is newer than this catalog"));
   }
   VARVE_RETURN_IF_ERROR(listed.status());
-  const std::shared_ptr<const RefSet> refs = main.LatestState()->refs;
+  const OwnerRecords known = RecordsOfClones(main, OwnerRecord());
   for (const OwnerRecord& clone : *listed) {
-    const auto tag = refs->find(clone.id);
-    if (clone.lake != owner.lake ||
-        (tag != refs->end() && absl::ToUnixMicros(tag->second->created) == clone.time)) {
-      continue;
-    }
+    const bool is_of_lake =
+        owner.has_value() ? clone.lake == owner->lake : RankOfMatch(clone, lake_, lineage_) > 0;
+    const auto tag = std::ranges::find(known, clone.id, &OwnerRecord::id);
+    if (!is_of_lake || (tag != known.end() && tag->time == clone.time)) continue;
     return absl::FailedPreconditionError(StrCat(
         "this catalog would delete the files of a clone, because it lacks the tag '", clone.id,
         "' of ", clone.home,

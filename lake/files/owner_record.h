@@ -73,8 +73,9 @@ class OwnerRecordFile {
   absl::Status NoteCopy(const Catalog& main) const;
   // Makes the lake's list of clones equal to the tags of `main`, whose record is `owner`.
   absl::Status NoteClones(const Catalog& main, const OwnerRecord& owner) const;
-  // FailedPrecondition: `owner` has listed a clone whose tag `main` lacks.
-  absl::Status CheckKnowsClones(const Catalog& main, const OwnerRecord& owner) const;
+  // `owner` is the lake's record, unless that is missing or malformed.
+  // FailedPrecondition: the lake has a listed clone whose tag `main` lacks.
+  absl::Status CheckKnowsClones(const Catalog& main, const std::optional<OwnerRecord>& owner) const;
 
  private:
   OwnerRecordFile() = default;

@@ -418,7 +418,7 @@ absl::StatusOr<Adoption> Adopt(Catalog* main) {
   if (adoption.unreachable.ok()) {
     VARVE_ASSIGN_OR_RETURN(const OwnerRecordFile file,
                            OwnerRecordFile::In(data_path, view, lineage));
-    if (found.own.has_value()) VARVE_RETURN_IF_ERROR(file.CheckKnowsClones(*main, *found.own));
+    VARVE_RETURN_IF_ERROR(file.CheckKnowsClones(*main, found.own));
     VARVE_RETURN_IF_ERROR(file.Write(*main, /*adopts=*/true));
     lineage.set_recorded_data_path(data_path);
   } else if (has_other_owner) {

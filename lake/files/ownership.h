@@ -62,8 +62,7 @@ absl::StatusOr<FileOwnership> ReadOwnershipIfSeen(const Catalog& catalog, const 
 absl::StatusOr<FileOwnership> ReadOwnership(const Catalog& catalog, const ReadView& view);
 
 // ReadOwnership, which also stores that there is a record, and notes the owner's clones beside it.
-// Errors: also those of reaching the data
-// path. Requires: the catalog takes commits.
+// Errors: also those of reaching the data path. Requires: the catalog takes commits.
 absl::StatusOr<FileOwnership> ClaimDataPath(Catalog* main);
 
 // Writes that record, or notes a catalog that may not among the copies, the first time that it is

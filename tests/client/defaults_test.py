@@ -188,6 +188,22 @@ class HoldsTest(DefaultsTest):
         self.server.varve("tag", "drop", tag["id"])
         self.server.varve("adopt", lake="restored")
 
+    def test_a_clone_is_protected_although_the_records_are_damaged(self):
+        self.server.varve("checkpoint", "create", self.folder / "backup")
+        self.server.varve("clone", self.server.catalog("clone"), f"--data-path={self.server.data_path('clone')}/")
+        varve("checkpoint", "restore", self.folder / "backup", f"--to={self.server.catalog('restored')}")
+        record = self.server.data_path() / OWNER_RECORD
+
+        def assert_refused(message):
+            self.assertRaisesRegex(CommandError, message, self.server.varve, "adopt", lake="restored")
+
+        record.write_text("[{")
+        assert_refused("would delete the files of a clone")
+        record.unlink()
+        assert_refused("would delete the files of a clone")
+        record.with_suffix(".clones").write_text("[{")
+        assert_refused("the list of clones .* is malformed")
+
     def test_a_backup_from_after_a_clone_adopts_and_keeps_its_files(self):
         self.server.varve("clone", self.server.catalog("clone"), f"--data-path={self.server.data_path('clone')}/")
         self.server.varve("checkpoint", "create", self.folder / "backup", "--hold=none")
