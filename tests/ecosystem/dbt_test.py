@@ -52,6 +52,9 @@ class DbtTest(unittest.TestCase):
         (self.project / "profiles.yml").write_text(json.dumps({"shop": {"target": "t", "outputs": {"t": target}}}))
         done = subprocess.run([DBT, *arguments], cwd=self.project, capture_output=True, text=True)
         self.assertTrue(may_fail or done.returncode == 0, done.stdout + done.stderr)
+        # With several threads, DuckDB 1.5 sometimes sends a garbage id as the schema of a model. That is the only
+        # statement of dbt that the server may refuse. How often a build fails depends on the machine's load.
+        self.assertNotRegex(done.stdout, r"ERROR:  (?!.*guard rule outside-parent)")
         return done.returncode == 0
 
     def write_events(self, is_done, written):
@@ -111,6 +114,6 @@ class DbtTest(unittest.TestCase):
                                      WHERE table_catalog = 'lake' AND table_name LIKE 'm%'""")
             self.assertLessEqual(set(found), set(models))
         print(f"{succeeded} of 20 builds succeeded")
-        self.assertGreaterEqual(succeeded, 10)
+        self.assertGreater(succeeded, 0)
         self.assertCountEqual(found, models)
         self.server.varve("verify")
