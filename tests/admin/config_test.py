@@ -61,6 +61,7 @@ class ConfigTest(OperationTest):
                               ("[", "varve.toml:2: "),
                               ("[.users]", "varve.toml:2: "),
                               ("x = [}", "varve.toml:2: "),
+                              ("follow = é", "varve.toml:2: "),
                               ("a." * 16_000 + "a = 1", "the file has no sections"),
                               ("a." * 100_000 + "a = 1", "may have 32 KiB")):
             with self.subTest(text[:80]):
