@@ -76,7 +76,7 @@ class Faults:
         except AssertionError as error:
             error.add_note(f"the writer's exit code: {self.writer.process.poll()}; its log:\n{self.writer.log()}")
             raise
-        wait(lambda: set(self.acknowledged) <= set(self.server.numbers()), "all acknowledged commits")
+        wait(lambda: set(self.acknowledged) <= set(self.server.numbers() or []), "all acknowledged commits")
         wait(lambda: not any(self.shown().values()), "no fault")
         wait(self.writer.is_writer)
 
