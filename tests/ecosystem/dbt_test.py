@@ -114,6 +114,6 @@ class DbtTest(unittest.TestCase):
                                      WHERE table_catalog = 'lake' AND table_name LIKE 'm%'""")
             self.assertLessEqual(set(found), set(models))
         print(f"{succeeded} of 20 builds succeeded")
-        self.assertGreater(succeeded, 0)
+        self.assertGreaterEqual(succeeded, 10)
         self.assertCountEqual(found, models)
         self.server.varve("verify")
